@@ -2,13 +2,14 @@
 // The denial rejects the requests for the same paths, which could otherwise reach another, unprotected Ingress. An
 // Ingress is dropped if it is malformed, has an invalid host or path, or has a mistyped class. Called by read-input.ts.
 
-import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
+import { groupBy, type Ingress, type IngressPath, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { UnreadableInput } from '@kubewire/kube-model/internal/input'
 import { unselectedIngressProblems } from '../generate/unselected-problems.ts'
 import { buildDenialIfProtected, buildStrictDenial, describeDenialEffect } from '../read/translate/denial.ts'
 import type { ReadContext } from '../read/translate/drafts.ts'
 import { ownClass, selectIngresses } from '../read/translate/select.ts'
+import { createMistypedClassTest } from './mistyped-class.ts'
 import { type SalvagedIngress, type SalvagedRule, salvageIngress } from './salvage-ingress.ts'
 
 type Context = Pick<ReadContext, 'snapshot' | 'options' | 'settings'>
@@ -20,7 +21,7 @@ export interface DenyingReplacement {
 }
 
 /**
- * Returns the denials for the objects that could not be parsed (`unparsedObjects`), and for the Ingresses in the snapshot that
+ * Returns the denials for the objects that could not be parsed, and for the Ingresses in the snapshot that
  * are invalid or have a mistyped class.
  */
 export function buildDenyingReplacements(
@@ -72,48 +73,6 @@ function pairWithIngresses(
   })
 }
 
-/**
- * Returns a predicate for Ingresses that were probably meant for this controller. No IngressClass has their class name,
- * and that name either looks like a typo of this controller's class or would be rejected by an API server.
- */
-function createMistypedClassTest({ snapshot: { ingressClasses }, options }: Context): (ingress: Ingress) => boolean {
-  const declared = [...ingressClasses].filter(({ spec }) => spec?.controller === options.controllerClass)
-  const ownClassNames = [options.ingressClass, ...declared.map(keyOf)]
-  return (ingress) => {
-    const name = classOf(ingress)
-    if (name === undefined || typeof ingressClasses.get(name)?.spec?.controller === 'string') return false
-    const field = ingress.spec?.ingressClassName
-    if (field !== undefined && isInvalidClassField(field, ingress, options.ingressClass)) return true
-    return ownClassNames.some((own) => isTypo(name, own))
-  }
-}
-
-/** Reports whether an API server would refuse to create an Ingress with this `spec.ingressClassName`. */
-function isInvalidClassField(field: string, ingress: Ingress, ownClassName: string): boolean {
-  if (!/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/.test(field)) return true
-  // An Ingress with a uid has already been stored by an API server.
-  if (ingress.metadata?.uid) return false
-  // On creation, an API server rejects a field that contradicts the class annotation. That matters here only if the
-  // annotation names this controller's class. With an empty `spec`, `classOf` returns the annotation.
-  const annotatedClass = classOf({ ...ingress, spec: {} })
-  return annotatedClass === ownClassName && field !== ownClassName
-}
-
-/**
- * Reports whether `name` looks like a typo of `own`, as `ngnix` does for `nginx`. Names that differ in a number or
- * short word (`nginx2`, or `nginx-a` and `nginx-b`) are taken to be separate classes.
- */
-function isTypo(name: string, ownClassName: string): boolean {
-  const wordsOf = (text: string): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? []
-  const words = wordsOf(name)
-  const ownWords = wordsOf(ownClassName)
-  // The names differ at most in letter case and punctuation.
-  if (words.join('') === ownWords.join('')) return name !== ownClassName
-  const firstDifferingWord = ownWords.find((word, index) => word !== words[index]) ?? ''
-  const differsInLongWord = /^[a-z]{4}/.test(firstDifferingWord)
-  return differsInLongWord && isOneEditAway(name.trim().toLowerCase(), ownClassName)
-}
-
 /** The Ingresses that are served, by namespace, and their rules by host. The host `''` is the catch-all. */
 interface ServedIngresses {
   readonly byNamespace: ReadonlyMap<string | undefined, readonly Ingress[]>
@@ -147,14 +106,20 @@ function buildDenial(salvaged: SalvagedIngress, served: ServedIngresses, context
     metadata: { ...ingress.metadata, annotations },
     spec: { rules, tls: ingress.spec?.tls ?? [] },
   }
-  // `buildDenialIfProtected` returns `undefined` if it finds no access rule. `buildStrictDenial` does not need one.
+  // `pathDenial` is `undefined` if the Ingress has no access rule.
   const pathDenial = buildDenialIfProtected(withOwnClass, context)
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
-  // If some annotations or paths are unknown, block the hosts entirely. `client-certificates` selects the denial used
-  // for hosts that require client certificates, because it answers every request for the host with 403. Unlike the
-  // `server-snippet` denial, it works regardless of the host's other Ingresses.
-  return deniesWholeHosts ? buildStrictDenial(withOwnClass, context, 'client-certificates') : pathDenial
+  // If some annotations or paths are unknown, block the hosts entirely.
+  return deniesWholeHosts ? buildWholeHostDenial(withOwnClass, context) : pathDenial
+}
+
+/**
+ * Builds a denial that answers every request for the Ingress's hosts with 403. It is the one used for hosts that
+ * require client certificates. Unlike the `server-snippet` denial, it works regardless of the host's other Ingresses.
+ */
+function buildWholeHostDenial(ingress: Ingress, context: Context): Ingress | undefined {
+  return buildStrictDenial(ingress, context, 'client-certificates')
 }
 
 type DeniedRule = { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }

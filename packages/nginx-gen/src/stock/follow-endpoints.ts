@@ -11,8 +11,8 @@ import { withCurrentEndpoints } from '../read/translate/backends.ts'
 import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 
 /**
- * Updates `model`, which was built from `previousSnapshot`, with the EndpointSlices of `snapshot`. Returns `undefined` if the
- * change may affect more than endpoints, so that a full translation is needed.
+ * Updates `model`, which was built from `previousSnapshot`, with the EndpointSlices of `snapshot`. Returns `undefined`
+ * if the change may affect more than endpoints, so that a full translation is needed.
  */
 export function updateModelEndpoints(
   model: Model,
@@ -43,9 +43,9 @@ export function updateModelEndpoints(
     const hasEndpoints = updated.endpoints.length > 0
     // Gaining the first endpoint or losing the last may switch a path from or to its `default-backend` Service.
     if (defaultBackendServices.size > 0 && hadEndpoints !== hasEndpoints) return undefined
-    // With the `service-upstream` annotation, a backend's only endpoint is its Service's cluster IP. So `withCurrentEndpoints`
-    // returns a backend unchanged if its first endpoint is that IP. But if an EndpointSlice listed the address, the
-    // annotation may be absent, and only a full translation can tell.
+    // With the `service-upstream` annotation, a backend's only endpoint is its Service's cluster IP. So
+    // `withCurrentEndpoints` returns a backend unchanged if its first endpoint is that IP. But if an EndpointSlice
+    // listed the address, the annotation may be absent, and only a full translation can tell.
     if (updated === old && listsAddress(previousSnapshot, old.endpoints[0]?.address ?? '')) return undefined
     backends[index] = updated
   }

@@ -2,21 +2,9 @@
 // can serve without any added module. It renders the configuration that the Ingress controller uses when all routing is
 // in nginx.conf (`ingress-ts --dynamic=false`), and removes what needs the controller or the headers-more module.
 
-import {
-  type ClusterSnapshot,
-  deepEqual,
-  type ModelProblemCode,
-  type ObjectSource,
-  type Problem,
-  quoteFound,
-} from '@kubewire/kube-model'
+import { deepEqual, type ModelProblemCode, type ObjectSource, type Problem, quoteFound } from '@kubewire/kube-model'
 import { copyKnownOptions } from '@kubewire/kube-model/internal'
-import {
-  addWarningsAndPositions,
-  indexObjects,
-  type ReadObjectsResult,
-  readObjects,
-} from '@kubewire/kube-model/internal/input'
+import { addWarningsAndPositions, indexObjects, readObjects } from '@kubewire/kube-model/internal/input'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
 import { createRenderer, type Renderer } from '../generate/nginx-conf/render.ts'
 import type { Translation } from '../generate/translate-cluster.ts'
@@ -24,13 +12,12 @@ import { printConfig } from '../language/syntax/print.ts'
 import type { NginxProblemCode } from '../problem-codes.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { ConfigFile } from '../read/model/tls.ts'
-import { updateModelEndpoints } from './follow-endpoints.ts'
-import { blankAccessRuleWarnings, knownOptionNames, misspeltAnnotationWarnings, optionProblems } from './misspelt.ts'
+import { knownOptionNames, optionProblems } from './misspelt.ts'
 import { createProtectionFinder } from './protections.ts'
-import { mergeInputProblems, prepareStockInput, type StockInput } from './read-input.ts'
+import { mergeInputProblems } from './read-input.ts'
 import { withoutHeadersMore } from './response-headers.ts'
 import { removeControllerParts } from './standalone.ts'
-import { translateForStock } from './translate-for-stock.ts'
+import { type CachedResult, translateInFull, withNewEndpoints } from './translate-input.ts'
 import { correctCertificateFallback, unsupportedFeatureWarnings } from './unserved.ts'
 
 /**
@@ -102,25 +89,6 @@ export interface GeneratedNginx {
   readonly problems: readonly Problem[]
 }
 
-/** The intermediate results that a later call reuses through the `previous` option. */
-interface CachedResult extends TranslatedInput {
-  readonly flags: Partial<ControllerOptions>
-  /** The objects that could be parsed, and the ones that could not (`unreadableInputs`). */
-  readonly parsed: ReadObjectsResult
-  /** The parsed objects by kind, before `prepareStockInput` adds any, such as an assumed IngressClass. */
-  readonly parsedSnapshot: ClusterSnapshot
-  readonly renderer: Renderer
-}
-
-/** The result of translating the objects into the model of servers and backends (`translation.value`). */
-interface TranslatedInput {
-  /** The objects that were translated. Unusable ones have been replaced by objects that deny their requests. */
-  readonly input: StockInput
-  readonly translation: Translation
-  /** Warnings about misspelt or blank annotations on the Ingresses that are served. */
-  readonly warnings: readonly Problem[]
-}
-
 const cachedResults = new WeakMap<GeneratedNginx, CachedResult>()
 
 /**
@@ -146,6 +114,7 @@ const cachedResults = new WeakMap<GeneratedNginx, CachedResult>()
  */
 export function generateNginx(objects: ObjectSource, options: GenerateNginxOptions = {}): GeneratedNginx {
   const { previous, ...rest } = options
+  // `flags` are the options that affect the translation. Most are command-line flags of the controller.
   const { resolvers = [], ...flags } = copyKnownOptions(rest, knownOptionNames)
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
     if (!isPortNumber(port)) throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
@@ -162,7 +131,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   )
   const parsedSnapshot = indexObjects(parsed.objects, reusable?.parsedSnapshot)
   const updated = reusable && withNewEndpoints(reusable, parsed, parsedSnapshot)
-  const { input, translation, warnings } = updated ?? translate(parsed, flags)
+  const { input, translation, warnings } = updated ?? translateInFull(parsed, flags)
   const renderer = reusable?.renderer ?? createRenderer()
   const model = translation.value
   const files = renderFiles(model, renderer, resolvers)
@@ -208,56 +177,6 @@ function renderFiles(
 function isPortNumber(value: unknown): boolean {
   if (typeof value !== 'number' || !Number.isInteger(value)) return false
   return value >= 1 && value <= 65_535
-}
-
-function translate(parsed: ReadObjectsResult, flags: Partial<ControllerOptions>): TranslatedInput {
-  const input = prepareStockInput(parsed, flags)
-  const translation = translateForStock(input.snapshot, input.flags)
-  const served = translation.accepted.flatMap(
-    ({ name, namespace }) => input.snapshot.ingresses.get(name, namespace) ?? [],
-  )
-  const prefix = translation.value.options.annotationsPrefix
-  return {
-    input,
-    translation,
-    warnings: [...misspeltAnnotationWarnings(served, prefix), ...blankAccessRuleWarnings(served, prefix)],
-  }
-}
-
-/** The kinds for which a change needs a full translation. */
-const kindsNeedingRetranslation = [
-  'configMaps',
-  'ingressClasses',
-  'ingresses',
-  'namespaces',
-  'secrets',
-  'services',
-] as const
-
-/**
- * Updates the previous translation if only EndpointSlices have changed. Returns `undefined` if a full translation is
- * needed.
- */
-function withNewEndpoints(
-  previousResult: CachedResult,
-  { unreadableInputs }: ReadObjectsResult,
-  parsedSnapshot: ClusterSnapshot,
-): TranslatedInput | undefined {
-  if (kindsNeedingRetranslation.some((kind) => parsedSnapshot[kind] !== previousResult.parsedSnapshot[kind]))
-    return undefined
-  const unreadBefore = previousResult.parsed.unreadableInputs
-  if (
-    unreadableInputs.length !== unreadBefore.length ||
-    unreadableInputs.some((object, index) => object !== unreadBefore[index])
-  )
-    return undefined
-  const model = updateModelEndpoints(previousResult.translation.value, previousResult.parsedSnapshot, parsedSnapshot)
-  if (model === undefined) return undefined
-  const input = {
-    ...previousResult.input,
-    snapshot: { ...previousResult.input.snapshot, endpointSlices: parsedSnapshot.endpointSlices },
-  }
-  return { input, translation: { ...previousResult.translation, value: model }, warnings: previousResult.warnings }
 }
 
 function toOutputFile({ name, content, encoding, isSecret }: ConfigFile): GeneratedNginx['files'][number] {

@@ -53,28 +53,30 @@ export function resolveMainConfigMap(input: ReadObjectsResult, reference: unknow
 
   const parsed = input.objects.find(isMainConfigMap)
   if (parsed !== undefined) return checkValues(object, parsed, [])
-  // Look among the objects that could not be parsed (`unread`).
-  const unread = input.unreadableInputs.findLast(({ source }) => typeof source !== 'string' && isMainConfigMap(source))
-  if (unread === undefined)
+  // Look among the objects that could not be parsed.
+  const unreadable = input.unreadableInputs.findLast(
+    ({ source }) => typeof source !== 'string' && isMainConfigMap(source),
+  )
+  if (unreadable === undefined)
     return missingConfigMap(object, 'the option configMap names it, but it is not among the objects')
-  return repairConfigMap(object, unread)
+  return repairConfigMap(object, unreadable)
 }
 
 /** Reads what it can of a malformed ConfigMap. If an access restriction would be lost, it denies every request. */
-function repairConfigMap(object: ObjectRef, unread: UnreadableInput): MainConfigMap {
-  const { data } = unread.source as ConfigMap
+function repairConfigMap(object: ObjectRef, unreadable: UnreadableInput): MainConfigMap {
+  const { data } = unreadable.source as ConfigMap
   // Pairs of key and text. The text is `undefined` if the value is not a scalar. A key whose value is `undefined`
   // counts as absent, unless it configures an IP allow list or authentication (`isAccessControlKey`).
   const entries = entriesOf(data)
     .filter(([key, value]) => value !== undefined || isAccessControlKey(key))
     .map(([key, value]) => [key, value === null ? '' : scalarText(value)] as const)
-  const hasUnreadProtection = entries.some(([key, text]) => text === undefined && settingAffectsAccess(key))
+  const hasUnreadableProtection = entries.some(([key, text]) => text === undefined && settingAffectsAccess(key))
   // `misplacedProtections` lists the access restrictions that were found outside `data` or under a misspelled field.
-  const mayLoseProtection = hasUnreadProtection || Boolean(unread.protectionCheck?.misplacedProtections.length)
-  if (!isMapping(data) || mayLoseProtection) return denyAllFor(object, [unread.problem])
+  const mayLoseProtection = hasUnreadableProtection || Boolean(unreadable.protectionCheck?.misplacedProtections.length)
+  if (!isMapping(data) || mayLoseProtection) return denyAllFor(object, [unreadable.problem])
   const fallback = 'numbers and booleans are read as text, and other values are ignored'
   const readable = Object.fromEntries(entries.flatMap(([key, text]) => (text === undefined ? [] : [[key, text]])))
-  return checkValues(object, { data: readable }, [{ ...unread.problem, fallback }])
+  return checkValues(object, { data: readable }, [{ ...unreadable.problem, fallback }])
 }
 
 /**

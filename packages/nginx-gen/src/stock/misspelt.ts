@@ -1,9 +1,8 @@
-// Finds input to `generateNginx`, which renders nginx.conf from Ingresses, that would silently have no effect:
-// misspelled annotations and options, and access rules that are blank or incomplete. It only warns, and corrects
-// nothing. In a warning, `fallback` tells the user what happens instead.
+// Warns about misspelled annotations and options, which would silently have no effect. Used by `generateNginx`, which
+// renders nginx.conf from Ingresses. Nothing is corrected. In a warning, `fallback` says what happens instead.
 
 import { type Ingress, nearestWord, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
-import { isAccessControlKey, misspeltOptionWarnings } from '@kubewire/kube-model/internal'
+import { misspeltOptionWarnings } from '@kubewire/kube-model/internal'
 import { annotations } from '../read/annotations/registry.ts'
 import { retiredAnnotations } from '../read/annotations/retired.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
@@ -45,52 +44,11 @@ export function misspeltAnnotationWarnings(ingresses: readonly Ingress[], prefix
 }
 
 /**
- * Reports whether `keyPrefix` looks like a mistake for `prefix`. Unrelated prefixes do not count, because other controllers
- * use the same names, such as `alb.ingress.kubernetes.io/auth-type`.
+ * Reports whether `keyPrefix` looks like a mistake for `prefix`. Unrelated prefixes do not count, because other
+ * controllers use the same names, such as `alb.ingress.kubernetes.io/auth-type`.
  */
 function resemblesPrefix(keyPrefix: string, prefix: string): boolean {
   return keyPrefix.includes('nginx') || prefix.endsWith(keyPrefix) || nearestWord(keyPrefix, [prefix]) !== undefined
-}
-
-/**
- * Returns a warning for each allow list or authentication setting that is blank or incomplete and so, as in
- * ingress-nginx, restricts nothing.
- */
-export function blankAccessRuleWarnings(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
-  return ingresses.flatMap((ingress) => blankRuleWarningsOf(ingress, prefix))
-}
-
-function blankRuleWarningsOf(ingress: Ingress, prefix: string): readonly Problem[] {
-  const ingressAnnotations = ingress.metadata?.annotations ?? {}
-  const problems: Problem[] = []
-  const warn = (name: string, message: string): void => {
-    problems.push({
-      code: 'NGX_ANNOTATION_VALUE',
-      severity: 'warning',
-      object: refOf(ingress, 'Ingress'),
-      path: `metadata.annotations["${prefix}/${name}"]`,
-      message,
-      // Source ranges and `auth-tls-match-cn` restrict clients. The other access rules ask for credentials.
-      fallback: name.endsWith('-range') || name.endsWith('-cn') ? 'it keeps nobody out' : 'it asks nobody to log in',
-      effect: 'ignored',
-    })
-  }
-  const authType = ingressAnnotations[`${prefix}/auth-type`]
-  // A blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`, denies requests instead of admitting
-  // them. Both are already reported when the annotations are parsed.
-  const alreadyReported = ['allowlist-source-range']
-  if (authType?.trim()) alreadyReported.push('auth-secret')
-  if (ingressAnnotations[`${prefix}/auth-secret`] && !authType) {
-    warn('auth-secret', 'expected auth-type beside it')
-    alreadyReported.push('auth-type')
-  }
-  for (const [key, text] of Object.entries(ingressAnnotations)) {
-    if (!key.startsWith(`${prefix}/`) || !isAccessControlKey(key) || text?.trim() !== '') continue
-    const name = key.slice(`${prefix}/`.length)
-    if (alreadyReported.includes(name)) continue
-    warn(name, name === 'auth-url' ? 'expected a URL, got ""' : 'the value is blank')
-  }
-  return problems
 }
 
 /** The option names that cause no warning. The list adds the controller's options that the defaults object lacks. */

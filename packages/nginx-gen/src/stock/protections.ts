@@ -1,13 +1,14 @@
-// Finds the mistakes in an Ingress or ConfigMap that would admit more clients than its author intended, such as an
-// allow list under `labels` or a misspelled `host` field. No API server validates the input of `generateNginx`, so it
-// uses these checks to deny such an object's paths.
+// Finds the mistakes in an Ingress or ConfigMap that would admit more clients than its author intended. No API server
+// validates the input of `generateNginx`, so it uses these checks to deny such an object's paths.
 //
-// A "protection" is an access rule, such as an allow list or authentication. Each mistake is reported with a message
-// and `steps`, the path to its field (together an `FieldPathError`). A field is "lost" if the object lacks it because
-// it is misspelled or misplaced.
+// A "protection" is an access rule, such as an allow list or authentication. There are two kinds of mistake:
+//
+// - `misplacedProtections`: an access rule is misspelled or in the wrong place, such as an `auth-url` under `labels`.
+// - `accessWideningErrors`: any other mistake that admits more clients, such as `hots: a.example` for `host`, an access
+//   rule whose value is `undefined`, or a protected path `/a//b`, which matches no request.
 //
 // The checks get two views of an object: `rawObject` as the caller passed it, and `decoded`, which has the validated
-// `object`, its `unknown` fields, and its values of the wrong type (`typeErrors`).
+// `object` and the fields that did not fit its schema.
 
 import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
 import { isAccessControlKey } from '@kubewire/kube-model/internal'
@@ -16,19 +17,18 @@ import {
   type FieldPathError,
   type FindProtections,
   findMisplacedProtections,
-  suggestFieldName,
 } from '@kubewire/kube-model/internal/input'
 import { annotations } from '../read/annotations/registry.ts'
 import { settings } from '../read/config-map/registry.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
 import { isAccessAnnotation } from '../read/translate/denial.ts'
+import { lostFields } from './lost-fields.ts'
 import { settingAffectsAccess } from './main-config-map.ts'
 import { entriesOf, fieldOf, matchesNoRequest } from './unread-values.ts'
 
 /**
- * Returns a function that checks one input object. It reports whether the object has access rules (`isProtected`),
- * which of them are `misplacedProtections`, and which other `accessWideningErrors` would admit more clients. It returns `undefined` for kinds
- * other than Ingress and ConfigMap.
+ * Returns a function that reports whether an input object has access rules (`isProtected`), and lists its mistakes.
+ * That function returns `undefined` for kinds other than Ingress and ConfigMap.
  */
 export function createProtectionFinder(
   annotationsPrefix: string = defaultExtendedOptions.annotationsPrefix,
@@ -79,6 +79,7 @@ function checkIngress(decoded: DecodedFields, rawObject: unknown, keys: KnownKey
       ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
     )
   const isMeantToBeProtected = isProtected || misplacedAccess.length > 0
+  // The routing fields, such as `host`, that are missing because they are misspelled or wrongly indented.
   const lostFieldErrors = lostFields(decoded, ingress).filter(
     ({ field }) => isMeantToBeProtected || narrowingFields.includes(field),
   )
@@ -149,68 +150,6 @@ function findUndefinedAccessRules(
 
 /** Fields that narrow which requests an Ingress matches. Losing one is a mistake even without access rules. */
 const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingressClassName']
-
-/**
- * Returns the routing fields (`host`, `path`, …) that an Ingress lacks because they are misspelled or in the wrong
- * place.
- */
-function lostFields(
-  decoded: DecodedFields,
-  ingress: Ingress,
-): readonly (FieldPathError & { readonly field: string })[] {
-  const unknown = [...decoded.unknownFields, ...fieldsMisplacedInMetadata(decoded, ingress)]
-  if (unknown.length === 0) return []
-  const { spec } = ingress
-  const rules = spec?.rules ?? []
-  const paths = rules.flatMap(({ http }) => http?.paths ?? [])
-  const isMissing: { readonly [field: string]: boolean } = {
-    spec: spec === undefined,
-    ingressClassName: spec?.ingressClassName === undefined,
-    tls: spec?.tls === undefined,
-    rules: rules.length === 0,
-    host: rules.length === 0 || rules.some(({ host }) => host === undefined),
-    http: rules.some(({ http }) => http === undefined),
-    paths: rules.some(({ http }) => http?.paths === undefined),
-    path: paths.some(({ path }) => path === undefined),
-    pathType: paths.some(({ pathType }) => pathType === undefined),
-  }
-  return unknown.flatMap((unknownField) => {
-    // The unknown field is either a typo of a missing one (`suggestFieldName`), or a missing one at the wrong level.
-    const field = [suggestFieldName(unknownField), unknownField.name].find((name) => isMissing[name ?? ''] === true)
-    if (field === undefined || unknownField.value === null) return []
-    // A missing `pathType` means Prefix, so only a lost `Exact` matters.
-    if (field === 'pathType' && unknownField.value !== 'Exact') return []
-    const message =
-      field === unknownField.name ? 'the field does not belong here' : `unknown field, did you mean ${field}?`
-    return { field, fieldPath: [...unknownField.parentPath, unknownField.name], message }
-  })
-}
-
-/**
- * Returns the labels and annotations that may be wrongly indented fields of the Ingress: values that are not strings,
- * and an entry named `path` whose value starts with `/`. An annotation named `path` counts only if the Ingress has a
- * path entry that lacks `path` and whose type is not `ImplementationSpecific`.
- */
-function fieldsMisplacedInMetadata(
-  { typeErrors }: DecodedFields,
-  { metadata, spec }: Ingress,
-): DecodedFields['unknownFields'] {
-  // No field is defined in labels or annotations, so there are no known names to suggest.
-  const declaredFields = new Map()
-  // For example, a `rules` list that was indented under `annotations`.
-  const fields = typeErrors.flatMap(({ path, mapKey, value }) =>
-    mapKey === undefined ? [] : { parentPath: path, name: mapKey, value, declaredFields },
-  )
-  const needsPath = spec?.rules?.some(({ http }) =>
-    http?.paths?.some(({ path, pathType }) => !path && pathType !== 'ImplementationSpecific'),
-  )
-  for (const map of ['labels', 'annotations'] as const) {
-    if (map === 'annotations' && !needsPath) continue
-    const value = String(metadata?.[map]?.['path'])
-    if (value.startsWith('/')) fields.push({ parentPath: ['metadata', map], name: 'path', value, declaredFields })
-  }
-  return fields
-}
 
 /**
  * Returns an error for each `http` without paths, and each path that can match no request. An API server rejects these;

@@ -44,13 +44,12 @@ export function prepareStockInput(input: ReadObjectsResult, callerFlags: Partial
   // `assumeClasses` adds the IngressClass only if there is an Ingress, so pass it an empty Ingress too. The denying
   // replacements need the IngressClass even if no Ingress could be read.
   const assumedClasses = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
-  // `withDefaultIngressClass` gives Ingresses without a class the default IngressClass, as the API server does on creation.
+  // Ingresses without a class get the default IngressClass, as the API server does on creation.
   const parsed = indexObjects([...withDefaultIngressClass(input.objects), ...assumedClasses])
   const snapshot = {
     ...parsed,
     configMaps: indexWithReplacements(parsed.configMaps, mainConfig ? [mainConfig.configMap] : []).configMaps,
   }
-  // `input.unreadableInputs` lists the objects that could not be parsed.
   const replacements = buildDenyingReplacements(input.unreadableInputs, {
     snapshot,
     options,
@@ -73,7 +72,7 @@ export function prepareStockInput(input: ReadObjectsResult, callerFlags: Partial
 }
 
 /**
- * Merges the problems of parsing with those of `prepareStockInput`. If both have the same problem, that of `prepareStockInput` is kept,
+ * Merges the problems of parsing with those of `prepareStockInput`. If both have the same problem, the latter is kept,
  * because it states the final effect.
  */
 export function mergeInputProblems(parsed: ReadObjectsResult, { problems }: StockInput): readonly Problem[] {
@@ -86,8 +85,8 @@ function indexWithReplacements(objects: Iterable<KubeObject>, added: readonly Ku
 }
 
 /**
- * Warns about each IngressClass that `prepareStockInput` added and that an Ingress names. If the input has no IngressClasses at
- * all, there is no warning, because the user probably omitted that kind on purpose.
+ * Warns about each IngressClass that `prepareStockInput` added and that an Ingress names. If the input has no
+ * IngressClasses at all, there is no warning, because the user probably omitted that kind on purpose.
  */
 function assumedClassProblems(objects: readonly Ingress[], assumed: readonly KubeObject[]): readonly Problem[] {
   if (!objects.some(({ kind }) => kind === 'IngressClass')) return []

@@ -3,7 +3,18 @@
 // removed, added with its new value (`add_header`).
 //
 // Inheritance differs. The headers-more directives accumulate through nested blocks, whereas a block with its own
-// `add_header` or `proxy_hide_header` inherits none. Such a block must therefore repeat those of its parents.
+// `add_header` or `proxy_hide_header` inherits none. Such a block must therefore repeat those of its parents:
+//
+//   before                             after (without the gRPC and FastCGI forms of `proxy_hide_header`)
+//   server {                           server {
+//     more_set_headers "A: 1";           add_header A 1 always; proxy_hide_header A;
+//     location / {                       location / {
+//       more_set_headers "B: 2";           add_header A 1 always; add_header B 2 always;
+//                                          proxy_hide_header A; proxy_hide_header B;
+//     }                                  }
+//   }                                  }
+//
+// Below, "native" directives are `add_header` and `*_hide_header`, which stock nginx has.
 
 import {
   type Block,

@@ -27,8 +27,8 @@ export interface SalvagedIngress {
 
 /**
  * Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress.
- * `source` is the object, or the text of its document. `protectionCheck` records what was written under a wrong name or in
- * a wrong place: access restrictions in `misplacedProtections`, and other fields in `misplacedFieldNames`.
+ * `source` is the object, or the text of its document. `protectionCheck` records what was written under a wrong name or
+ * in a wrong place: access restrictions in `misplacedProtections`, and other fields in `misplacedFieldNames`.
  */
 export function salvageIngress({
   source,
@@ -75,8 +75,8 @@ export function salvageIngress({
 const unknownRule: SalvagedRule = { hosts: undefined, paths: undefined }
 
 /**
- * Recovers the rules. `lostFields` names the fields that are missing because they were misspelled or misplaced. `apiVersion`
- * is dropped, so that its domain name is not taken for a host.
+ * Recovers the rules. `lostFields` names the fields that are missing because they were misspelled or misplaced.
+ * `apiVersion` is dropped, so that its domain name is not taken for a host.
  */
 function salvageRules(
   { apiVersion: _, ...source }: KubeObject,

@@ -13,7 +13,8 @@ import { memoizeByIdentityAndInput } from '../read/model/once-per-object.ts'
 /**
  * Returns the tree without the parts that depend on the controller. `tree` must have been rendered from `model`.
  *
- * @param defaultCertificate - the path by which the tree refers to the default certificate, even if the model has none
+ * @param defaultCertificatePath - the path by which the tree refers to the default certificate, even if the model has
+ * none
  */
 export function removeControllerParts(tree: ConfigTree, model: Model, defaultCertificatePath: string): ConfigTree {
   const context: ServerContext = {

@@ -42,25 +42,7 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
   const errors = [...missingModuleErrors(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
   if (errors.length === 0) return translation
 
-  const ingresses = new Map([...snapshot.ingresses].map((one) => [keyOf(one), one]))
-  const configMaps = [...snapshot.configMaps]
-  const problems: Problem[] = []
-  for (const objectErrors of groupBy(errors, ({ object }) => printRef(object)).values()) {
-    const { object } = objectErrors[0] as Problem
-    const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
-    if (ingress === undefined) {
-      // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
-      configMaps.push(denyAllConfigMap(object))
-      problems.push(...objectErrors.map((error) => ({ ...error, fallback: denyAllEffectText })))
-      continue
-    }
-    const denial = denyingReplacement(ingress, objectErrors, translation.value)
-    if (denial === undefined) ingresses.delete(keyOf(ingress))
-    else ingresses.set(keyOf(ingress), denial)
-    problems.push(...objectErrors.map((error) => ({ ...error, fallback: describeRemoval(denial) })))
-  }
-  // Of two ConfigMaps with the same name, the later one wins, so the replacement takes effect.
-  const remaining = snapshotOf([...ingresses.values(), ...configMaps])
+  const { remaining, problems } = replaceInvalidObjects(snapshot, errors, translation.value)
   // Translates again, because another snippet may use a variable that a removed one defined. Each round has fewer
   // snippets, so this ends.
   const retranslated = translateForStock(
@@ -68,6 +50,37 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
     flags,
   )
   return { ...retranslated, problems: [...problems, ...retranslated.problems] }
+}
+
+/**
+ * Removes or replaces each object that has `errors`. Returns the Ingresses and ConfigMaps that remain, and the errors
+ * with their `fallback` filled in.
+ */
+function replaceInvalidObjects(
+  snapshot: ClusterSnapshot,
+  errors: readonly Problem[],
+  model: Model,
+): { readonly remaining: ClusterSnapshot; readonly problems: readonly Problem[] } {
+  const ingresses = new Map([...snapshot.ingresses].map((one) => [keyOf(one), one]))
+  const configMaps = [...snapshot.configMaps]
+  const problems: Problem[] = []
+  for (const objectErrors of groupBy(errors, ({ object }) => printRef(object)).values()) {
+    const { object } = objectErrors[0] as Problem
+    const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
+    if (ingress === undefined) {
+      // An invalid snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
+      configMaps.push(denyAllConfigMap(object))
+      problems.push(...objectErrors.map((error) => ({ ...error, fallback: denyAllEffectText })))
+      continue
+    }
+    const denial = denyingReplacement(ingress, objectErrors, model)
+    if (denial === undefined) ingresses.delete(keyOf(ingress))
+    else ingresses.set(keyOf(ingress), denial)
+    problems.push(...objectErrors.map((error) => ({ ...error, fallback: describeRemoval(denial) })))
+  }
+  // Of two ConfigMaps with the same name, the later one wins, so the replacement takes effect.
+  const remaining = snapshotOf([...ingresses.values(), ...configMaps])
+  return { remaining, problems }
 }
 
 /** Returns an error for each snippet or setting that needs an add-on module. The caller fills in its `fallback`. */
@@ -86,7 +99,7 @@ function missingModuleErrors(
     for (const [key, text] of entries.filter(([key]) => snippetKey.test(key))) {
       // `renderUserSnippet` rewrites directives of the set-misc module to `set_by_lua`, so those are found too.
       const directives = flattenDirectives(snippetDirectives(renderUserSnippet(String(text)).text))
-      // `isReplaceableHeadersMore` is true for the headers-more directives that response-headers.ts can replace.
+      // Most headers-more directives are acceptable, because response-headers.ts replaces them with stock ones.
       const addOnDirective = directives.find(
         (one) => addOnModuleDirective.test(one.name) && !isReplaceableHeadersMore(one),
       )
@@ -109,16 +122,16 @@ function missingModuleErrors(
 }
 
 /**
- * Returns the denial for a faulty Ingress, or `undefined` if it needs none. If the Ingress only needs missing modules,
- * it is denied only if it has access rules. After any other snippet error, `buildStrictDenial` assumes that it has some,
- * because the snippet may contain a misspelled `deny`.
+ * Returns the denial for an invalid Ingress, or `undefined` if it needs none. If the Ingress only needs missing
+ * modules, it is denied only if it has access rules. After any other snippet error, `buildStrictDenial` assumes that it
+ * has some, because the snippet may contain a misspelled `deny`.
  */
 function denyingReplacement(ingress: Ingress, errors: readonly Problem[], model: Model): Ingress | undefined {
   const snippetErrors = errors.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
   if (snippetErrors.length === 0) return buildDenialIfProtected(ingress, model)
   const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`
   const isHostWide = snippetErrors.some(({ path }) => path === serverSnippet)
-  // The whole host is denied if the Ingress protects it with client certificates or a `server-snippet`. A faulty
+  // The whole host is denied if the Ingress protects it with client certificates or a `server-snippet`. An invalid
   // `server-snippet` counts as a protection.
   const hostProtection = hostProtectionOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined)
   return buildStrictDenial(ingress, model, hostProtection)
