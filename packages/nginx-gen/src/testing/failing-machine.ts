@@ -22,8 +22,8 @@ const stepMs = 250
 export const outageKinds = ['names', 'memory', 'fork', 'disk', 'socket'] as const
 
 /**
- * A `SyncSimulation` with the outages in `activeOutages`. Each `nginx -t` takes one step, so an outage can begin or end at
- * any point of the search for an invalid object.
+ * A `SyncSimulation` with the outages in `activeOutages`. Each `nginx -t` takes one step, so an outage can begin or end
+ * at any point of the search for an invalid object.
  */
 export class FailingMachine extends SyncSimulation {
   readonly activeOutages: Set<(typeof outageKinds)[number]> = new Set()

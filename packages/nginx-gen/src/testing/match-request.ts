@@ -6,14 +6,13 @@
 
 import { type Problem, printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
-import type { Backend } from '../read/model/backend.ts'
-import { isBuiltInBackend } from '../simulate/decide.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
-import { type RequestBranch, simulateController } from '../simulate/simulate-controller.ts'
+import { simulateController } from '../simulate/simulate-controller.ts'
 import type { Trace } from '../simulate/trace.ts'
+import { describeOutcome, matchingExpectations, normalizeExpectation } from './expectations.ts'
 import type { IngressUnderTest } from './ingress-of.ts'
-import { expectationTextsOf, readRequest } from './read-request.ts'
+import { readRequest } from './read-request.ts'
 import type { ExpectedAnswer } from './request-row.ts'
 
 /** The `toServe` matcher, to pass to `expect.extend` in Jest or Vitest. */
@@ -77,14 +76,6 @@ function throwIfInconclusive(
   if (!isTolerated) throw new Error(`the answer is not known: ${reason}`)
 }
 
-/**
- * Picks the text for the failure message from the expectations that match one outcome: the second, which is the more
- * detailed (`backend NAME PATH` after `backend NAME`), or the only one. The built-in default backend is shown as `404`.
- */
-function describeOutcome([first, second]: readonly string[]): string | undefined {
-  return first === '404' ? first : (second ?? first)
-}
-
 /** Prints the last steps of a trace, and the problems that may explain it. */
 function printTraceAndProblems({ problems = [] }: IngressUnderTest, trace: Trace): string {
   const { steps = [] } = explainRequest(trace)
@@ -102,70 +93,4 @@ function printTraceAndProblems({ problems = [] }: IngressUnderTest, trace: Trace
     ...lastSteps.map((step) => printExplanation(step, 1)),
     ...[...listed].map((problem) => `  ${printProblem(problem)}\n`),
   ].join('')
-}
-
-/**
- * Validates an expectation and converts it to the format of `matchingExpectations`. Throws if it is malformed or names
- * an unknown Service.
- */
-function normalizeExpectation(controller: IngressUnderTest, answer: ExpectedAnswer): string {
-  // A failed connection, a status with an optional redirect URL, or the nginx handler that serves the request.
-  const notProxied = /^(?:refused|[1-5]\d\d(?: \S+)?|static files|try_files|stub_status|content_by_lua\w*)$/
-  if (typeof answer === 'string' && notProxied.test(answer)) return answer
-  // A backend, such as `svc/shop/api:80 /cups`. The port and the path keep their separators.
-  const [, name, port = '', path = ''] =
-    /^(?:backend |(?:svc|service)\/)([^\s:]+)(:[\w-]+)?( \/\S*)?$/.exec(String(answer)) ?? []
-  if (name === undefined)
-    throw new Error(
-      `expected svc/NAMESPACE/NAME[:PORT] [/PATH], a status such as '404', '301 URL' or 'refused', found ${quoteFound(answer)}`,
-    )
-  return `backend ${resolveService(controller, name, port)}${path}`
-}
-
-/**
- * Returns the full name of a Service or backend, followed by `port`, which is empty or starts with a colon. Throws,
- * with suggestions, if there is no such name.
- */
-function resolveService({ model, servicePorts = [] }: IngressUnderTest, name: string, port: string): string {
-  const withoutPort = (servicePort: string): string => servicePort.replace(/:.*/, '')
-  const serviceNames = servicePorts.flat().flatMap((servicePort) => [servicePort, withoutPort(servicePort)])
-  const knownNames = [...serviceNames, ...model.backends.flatMap(backendNamesOf)]
-  if (knownNames.includes(`${name}${port}`)) return `${name}${port}`
-  // A name without a namespace is accepted if only one namespace has it.
-  const inAnyNamespace = [...new Set(knownNames)].filter((knownName) => knownName.endsWith(`/${name}${port}`))
-  if (inAnyNamespace.length === 1) return inAnyNamespace[0] as string
-  const portsOfService = knownNames.filter((knownName) => knownName.startsWith(`${name}:`))
-  const allServices = knownNames.filter((knownName) => /^[^:]+\/[^:]+$/.test(knownName))
-  const suggestions = [...new Set(portsOfService.length > 0 ? portsOfService : allServices)].sort()
-  throw new Error(
-    `Service ${name}${port} is not in the input; there is ${suggestions.slice(0, 8).join(', ') || 'none'}`,
-  )
-}
-
-/** Returns the names by which a test may refer to a backend: `shop/api`, `shop/api:80`, and its upstream name. */
-function backendNamesOf({ name, service, port, servicePort }: Backend): readonly string[] {
-  if (service === undefined) return [name]
-  const key = `${service.namespace}/${service.name}`
-  return [key, `${key}:${servicePort?.port ?? port}`, name]
-}
-
-/** Returns, for each backend that may get the request, all the expectations that match it. */
-function matchingExpectations(
-  controller: IngressUnderTest,
-  { trace, decision }: RequestBranch,
-): readonly (readonly string[])[] {
-  const { outcome } = trace
-  const { receivingBackends: serving } = decision
-  if (outcome.kind !== 'proxy' || serving.length === 0) return [expectationTextsOf(outcome)]
-  return serving.map(({ backend }) => {
-    const names = backendNamesOf(backend)
-    const [, nameWithPort = ''] = names
-    // Each item of `servicePorts` lists the names of one Service port: by number and by name.
-    const portAliases = controller.servicePorts?.find((aliases) => aliases.includes(nameWithPort)) ?? []
-    const expectations = [...names, ...portAliases, outcome.upstream].flatMap((name) => [
-      `backend ${name}`,
-      `backend ${name} ${outcome.path}`,
-    ])
-    return isBuiltInBackend(backend) ? ['404', ...expectations] : expectations
-  })
 }

@@ -9,4 +9,4 @@ import type { SimulatedRequest } from '../simulate/request.ts'
 export type ExpectedAnswer = string
 
 /** One test: the request (`GET shop.example.org/tea`), the expected result, and the test's name. */
-export type RequestRow = readonly [request: string | SimulatedRequest, answer: ExpectedAnswer, fact: string]
+export type RequestRow = readonly [request: string | SimulatedRequest, answer: ExpectedAnswer, title: string]

@@ -61,8 +61,8 @@ export function renderShop(overrides: ShopOptions = {}): RenderedShop {
 }
 
 /**
- * Returns the lines of the location whose opening line is `openingLine` in the server for `host`, including nested blocks.
- * Indentation and semicolons are removed.
+ * Returns the lines of the location whose opening line is `openingLine` in the server for `host`, including nested
+ * blocks. Indentation and semicolons are removed.
  */
 export function locationLines(
   rendered: RenderedShop,

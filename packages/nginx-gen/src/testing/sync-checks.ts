@@ -2,9 +2,9 @@
 // the package.
 //
 // The pipeline computes nginx.conf and the data in nginx's shared memory from the cluster's objects. nginx.conf has
-// a base configuration (its `frame`) and settings `classes`: named locations that routes with equal settings share.
+// a base configuration and settings classes: named locations that routes with equal settings share.
 
-import { printProblem } from '@kubewire/kube-model'
+import { type Problem, printProblem } from '@kubewire/kube-model'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
 import { allDynamicData, captureCheckpoint } from '../control/sync/pending.ts'
 import { matchRoute } from '../generate/routing/match.ts'
@@ -73,8 +73,8 @@ export function describeRouteFor({ nginx }: WithRunningNginx, host: string, uri 
 }
 
 /**
- * Returns the incremental pipeline's output and the result of translating the whole cluster at once. The two should be
- * equal.
+ * Returns the incremental pipeline's output and the result of translating the whole cluster at once, in that order. The
+ * two should be equal.
  */
 export function incrementalAndFullOutputs(cluster: SimulatedCluster): readonly [object, object] {
   const pipeline = cluster.updatePipeline()
@@ -83,30 +83,34 @@ export function incrementalAndFullOutputs(cluster: SimulatedCluster): readonly [
   // Only the file's name is needed, so its fallback content is empty.
   const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
   const fullRender = renderRouted(model, { filesDir: '/files', defaultCertificate })
-  // Ignores `NGX_BACKEND`: the pipeline reports a missing Service for every Ingress that uses it, and the full
-  // translation only for the first.
-  const printed = (all: typeof problems): readonly string[] =>
-    [...new Set(all.filter(({ code }) => code !== 'NGX_BACKEND').map(printProblem))].sort()
-  return [
-    {
-      data: allDynamicData(outputs),
-      classes: outputs.settingsClasses
-        .entries()
-        .map(([name]) => name)
-        .sort(),
-      baseConfigId: baseConfig.id,
-      problems: printed(outputs.problems.values()),
-      model: comparableModel(pipeline.model()),
-    },
-    {
-      data: dynamicData(model, (name) => cluster.dnsAddresses.get(name) ?? [], fullRender.table),
-      classes: fullRender.classes,
-      // The pipeline identifies a configuration without classes by its whole text rather than by a hash.
-      baseConfigId: fullRender.classes.length > 0 ? fullRender.frame : printConfig(fullRender.tree),
-      problems: printed(problems),
-      model: comparableModel(model),
-    },
-  ]
+  const incremental = {
+    data: allDynamicData(outputs),
+    classes: outputs.settingsClasses
+      .entries()
+      .map(([name]) => name)
+      .sort(),
+    baseConfigId: baseConfig.id,
+    problems: comparableProblems(outputs.problems.values()),
+    model: comparableModel(pipeline.model()),
+  }
+  const full = {
+    data: dynamicData(model, (name) => cluster.dnsAddresses.get(name) ?? [], fullRender.table),
+    classes: fullRender.classes,
+    // `frame` is the hash of the base configuration. The pipeline identifies a configuration without settings classes
+    // by its whole text instead.
+    baseConfigId: fullRender.classes.length > 0 ? fullRender.frame : printConfig(fullRender.tree),
+    problems: comparableProblems(problems),
+    model: comparableModel(model),
+  }
+  return [incremental, full]
+}
+
+/**
+ * Prints and sorts problems for comparison. It ignores `NGX_BACKEND`: the pipeline reports a missing Service for every
+ * Ingress that uses it, and the full translation only for the first.
+ */
+function comparableProblems(problems: readonly Problem[]): readonly string[] {
+  return [...new Set(problems.filter(({ code }) => code !== 'NGX_BACKEND').map(printProblem))].sort()
 }
 
 /**

@@ -135,8 +135,8 @@ export class SimulatedCluster {
 
   #changed(objects: readonly KubeObject[]): this {
     this.#snapshot = undefined
-    // A kind that is not in `collectionNameByKind` is reported as `kinds`, which tells the pipeline that a new kind is being
-    // watched. An EndpointSlice is reported under the key of its Service.
+    // A kind that is not in `collectionNameByKind` is reported as `kinds`, which tells the pipeline that a new kind is
+    // being watched. An EndpointSlice is reported under the key of its Service.
     for (const object of objects)
       this.notifyChange({
         kind: collectionNameByKind[object.kind ?? ''] ?? 'kinds',

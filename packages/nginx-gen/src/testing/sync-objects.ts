@@ -9,7 +9,7 @@ import { configMap } from './objects.ts'
 type StringMap = { readonly [name: string]: string }
 type Rules = NonNullable<NonNullable<Ingress['spec']>['rules']>
 
-/** The options of `simpleIngress`. By default, the Ingress sends `/` of `NAME.example.org` to the Service `teaServiceObjects`. */
+/** The options of `simpleIngress`. By default, the Ingress sends `/` of `NAME.example.org` to the Service `tea`. */
 export interface SimpleIngressOptions {
   /** An empty string gives a rule without a host. */
   readonly host?: string | readonly string[]
@@ -71,7 +71,7 @@ export function ingressClass(controller = 'k8s.io/ingress-nginx'): KubeObject {
 }
 
 /**
- * Builds an HTTPRoute that attaches to the Gateway `shop/edge` and sends `NAME.routes.example` to the Service `teaServiceObjects`.
+ * Builds an HTTPRoute that attaches to the Gateway `shop/edge` and sends `NAME.routes.example` to the Service `tea`.
  */
 export function httpRoute(key: string, spec: object = {}, minute = 0): KubeObject {
   const metadata = metadataOf(key, minute)
@@ -96,7 +96,7 @@ export function gatewayObject(kind: string, key: string, spec: object): KubeObje
   return { apiVersion, kind, metadata: metadataOf(key), spec } as KubeObject
 }
 
-/** Builds a BackendTLSPolicy for the Service `teaServiceObjects`, with the CA from the ConfigMap `ca`. */
+/** Builds a BackendTLSPolicy for the Service `tea`, with the CA from the ConfigMap `ca`. */
 export function backendTlsPolicy(hostname = 'tea.example'): KubeObject {
   return gatewayObject('BackendTLSPolicy', 'tea', {
     targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
@@ -119,12 +119,12 @@ export function settingsConfigMap(data: StringMap): ConfigMap {
 export const snippetSettings: StringMap = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 
 /**
- * The base objects for Ingress tests: the Service `teaServiceObjects` with one endpoint. They include no Gateway, because a Gateway
+ * The base objects for Ingress tests: the Service `tea` with one endpoint. They include no Gateway, because a Gateway
  * makes rendering nginx.conf much slower.
  */
 export const teaServiceObjects: readonly KubeObject[] = backend('shop/tea', '10.20.3.4')
 
-/** The base objects for Gateway API tests: a GatewayClass, the Gateway `shop/edge` and the Service `teaServiceObjects`. */
+/** The base objects for Gateway API tests: a GatewayClass, the Gateway `shop/edge` and the Service `tea`. */
 export const gatewayBaseObjects: readonly KubeObject[] = [
   {
     apiVersion,
@@ -136,7 +136,10 @@ export const gatewayBaseObjects: readonly KubeObject[] = [
   ...teaServiceObjects,
 ]
 
-/** Prepends the base objects: `gatewayBaseObjects` if any of the objects belongs to Gateway API, and otherwise `teaServiceObjects`. */
+/**
+ * Prepends the base objects: `gatewayBaseObjects` if any of the objects belongs to Gateway API, and otherwise
+ * `teaServiceObjects`.
+ */
 export function withBaseObjects(objects: readonly KubeObject[]): readonly KubeObject[] {
   return [
     ...(objects.some((one) => one.apiVersion === apiVersion) ? gatewayBaseObjects : teaServiceObjects),

@@ -72,7 +72,7 @@ export class SyncSimulation extends SimulatedCluster {
   /** The routes for the reload in progress, which `amendReload` can still change. */
   #reloadRoutes: Record<string, string> | undefined
   /** The worker crash that fails the next call. */
-  #fault: (typeof crashKinds)[number] | undefined
+  #pendingCrash: (typeof crashKinds)[number] | undefined
   /** When the synchronizer has asked to be woken. */
   #wakeMs = 0
 
@@ -140,18 +140,18 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   /** Injects a crash of a worker, the nginx master or the controller. */
-  async injectCrash(fault: (typeof crashKinds)[number]): Promise<void> {
-    if (fault === 'master') {
+  async injectCrash(crash: (typeof crashKinds)[number]): Promise<void> {
+    if (crash === 'master') {
       this.nginx = undefined
       this.synchronizer.dispatch({ kind: 'exited' })
-    } else if (fault === 'controller') {
+    } else if (crash === 'controller') {
       void this.synchronizer.close()
       await flushMicrotasks()
       this.#blockedCalls = []
       this.#reloadRoutes = undefined
       this.pipeline = this.newPipeline()
       this.#start()
-    } else this.#fault = fault
+    } else this.#pendingCrash = crash
   }
 
   #start(): void {
@@ -168,13 +168,13 @@ export class SyncSimulation extends SimulatedCluster {
   /** Blocks until the test lets this call run, and then applies its effect and any injected crash. */
   async #call<T>(name: string, effect: () => T): Promise<T> {
     await new Promise<void>((resolve) => this.#blockedCalls.push({ name, resolve }))
-    const fault = this.#fault
-    this.#fault = undefined
+    const crash = this.#pendingCrash
+    this.#pendingCrash = undefined
     this.calls.push(name)
-    if (fault === 'worker-before') throw new Error(`${name} failed`)
+    if (crash === 'worker-before') throw new Error(`${name} failed`)
     const result = effect()
     this.#checkRoutes(name)
-    if (fault === 'worker-after') throw new Error(`the answer to ${name} failed`)
+    if (crash === 'worker-after') throw new Error(`the answer to ${name} failed`)
     return result
   }
 
@@ -218,6 +218,17 @@ export class SyncSimulation extends SimulatedCluster {
     }
   }
 
+  /** Records a report of the synchronizer, and a violation if the report shows a bug or is false. */
+  #recordReport(report: SyncReport): void {
+    this.reports.push(report)
+    // Any error other than an injected one, whose message ends in "failed", or a rejected configuration is a bug.
+    if (report.kind === 'failed' && !/failed$|^Error: nginx rejects/.test(String(report.error)))
+      this.violations.push(String((report.error as Error).stack))
+    if (report.kind === 'accepted' && this.nginx !== undefined && this.nginx.text !== this.synchronizer.text)
+      this.violations.push('accepted a configuration that nginx does not run')
+  }
+
+  /** Creates the fake nginx and clock that the synchronizer calls. */
   #createPort(): SyncEffects {
     const describeSizes = (change: DataChange): readonly string[] =>
       Object.entries(change).flatMap(([kind, part]) =>
@@ -238,14 +249,7 @@ export class SyncSimulation extends SimulatedCluster {
         for (const { name } of files) this.files.add(name)
       },
       hasOldWorkers: () => this.hasOldWorkers,
-      report: (report) => {
-        this.reports.push(report)
-        // Any error other than an injected one, whose message ends in "failed", or a rejected configuration is a bug.
-        if (report.kind === 'failed' && !/failed$|^Error: nginx rejects/.test(String(report.error)))
-          this.violations.push(String((report.error as Error).stack))
-        if (report.kind === 'accepted' && this.nginx !== undefined && this.nginx.text !== this.synchronizer.text)
-          this.violations.push('accepted a configuration that nginx does not run')
-      },
+      report: (report) => this.#recordReport(report),
       takeOver: () => this.#callWorker('take over', () => {}),
       test: (candidate) => {
         const rejection = fakeNginxTest(candidate)
