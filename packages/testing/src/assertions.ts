@@ -43,16 +43,16 @@ export const matchers: {
    */
   readonly toDeliver: typeof packetMatchers.toDeliver
   /**
-   * Asserts what the ingress controller does with `[METHOD] URL`. The answer is a backend, optionally followed by the path
-   * that it receives; a status such as `404`; a redirect such as `308 https://…`; or `refused`.
+   * Asserts what the ingress controller does with `[METHOD] URL`. The answer is a backend, optionally followed by the
+   * path that it receives; a status such as `404`; a redirect such as `308 https://…`; or `refused`.
    *
    * @example
    * assertThat(cluster).toServe('https://shop.example.org/api/cups', 'svc/shop/api:80 /cups')
    */
   readonly toServe: typeof requestMatchers.toServe
   /**
-   * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes; with `.not`, that it
-   * certainly fails. It must be awaited. The client is a workload, a Pod, an address, or `''` for the internet.
+   * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes; with `.not`, that
+   * it certainly fails. It must be awaited. The client is a workload, a Pod, an address, or `''` for the internet.
    *
    * @example
    * await assertThat(cluster).toReach('deploy/shop/web', 'svc/shop/db:5432')

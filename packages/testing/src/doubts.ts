@@ -1,5 +1,5 @@
 // Detects simulation results that are inconclusive because the manifests lack something that a live cluster has, such
-// as Pods or a status. Each function returns a "doubt": a message that says why, or `undefined` if the result is
+// as Pods or a status. Each function returns a message that says why, or `undefined` if the result is
 // certain. `loadCluster` hands these functions to `toServe` and `toAnswer`, which throw the message instead of passing
 // or failing on a guess.
 
@@ -36,14 +36,14 @@ export function httpResultUncertainty(
 ): string | undefined {
   const { kind, ruleBackends } = decideRequest(controller.model, request, trace)
   const service = ruleBackends[0]?.backend.service
-  // The controller has a doubt if a rule that belongs to another controller may serve the host.
-  const controllerDoubt = controller.doubt?.(request, trace, isServed)
-  if (controllerDoubt !== undefined) return controllerDoubt
+  // `doubt` gives a reason if a rule that belongs to another controller may serve the host.
+  const controllerUncertainty = controller.doubt?.(request, trace, isServed)
+  if (controllerUncertainty !== undefined) return controllerUncertainty
   // `findRequestUncertainty` looks for other products' routing objects and for unrendered input. A test that names an
   // ingress class is about that controller only, so it skips this check.
-  const routingDoubt =
+  const routingUncertainty =
     ingress?.ingressClass === undefined ? findRequestUncertainty(input, request, isServed) : undefined
-  if (routingDoubt !== undefined) return routingDoubt
+  if (routingUncertainty !== undefined) return routingUncertainty
   if (isComplete || kind !== 'no-endpoints') return undefined
   return service && missingPodsUncertainty(input, service)
 }
@@ -97,7 +97,7 @@ function lacksStatus({ objects }: Input): boolean {
   })
 }
 
-/** Returns a doubt if loading the files found no running Pod for the Service's selector (warning `CLI_NO_PODS`). */
+/** Returns a message if loading the files found no running Pod for the Service's selector (warning `CLI_NO_PODS`). */
 function missingPodsUncertainty({ problems }: Input, service: ObjectRef): string | undefined {
   return problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === printRef(service))
     ? `the Pods of ${printRef(service)} are not in the files; pass isComplete if there are none`
@@ -105,7 +105,7 @@ function missingPodsUncertainty({ problems }: Input, service: ObjectRef): string
 }
 
 /**
- * Runs one query through a temporary in-process DNS server with the Corefile `text`, and returns the steps of its
+ * Runs one query through a temporary in-process DNS server with this Corefile, and returns the steps of its
  * plugins.
  */
 async function traceQuery(

@@ -32,7 +32,7 @@ declare global {
       /**
        * Asserts what the ingress controller does with `[METHOD] URL`.
        *
-       * @param answer - `svc/shop/api:80`, optionally followed by the path that it receives; `404`; `308 https://…`; `refused`
+       * @param answer - `svc/shop/api:80`, optionally followed by the path it gets; `404`; `308 https://…`; `refused`
        */
       toServe(request: string | SimulatedRequest, answer: ExpectedAnswer): void
       /**

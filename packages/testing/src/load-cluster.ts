@@ -134,30 +134,12 @@ function buildClusterUnderTest(loadedInput: Input, options: LoadOptions): Cluste
   const input = options.podCidr
     ? { ...loadedInput, podCidrs: options.podCidr.split(',').map((text) => text.trim()) }
     : loadedInput
-  const fatalProblems = input.problems.filter(
-    // `CLI_REFUSED` marks an object that fails API validation, and `CLI_UNKNOWN_FIELD` one with an unknown field.
-    (problem) => isUnreadableInput(problem) || ['CLI_REFUSED', 'CLI_UNKNOWN_FIELD'].includes(problem.code),
-  )
-  if (fatalProblems.length > 0) throw new InputError(fatalProblems.map(printProblem).join('\n'))
-  const { snapshot } = input
-  const nodes = sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? '')
-  const { node = nodes[0] ?? 'node-1' } = options
-  if (nodes.length > 0 && !nodes.includes(node))
-    throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
+  throwIfInvalid(input)
+  const node = selectNode(input, options)
   // `isAnalysedKind` keeps the kinds that are simulated. It checks the API group too, so a Knative Service is dropped.
   const objects = input.objects.filter(isAnalysedKind)
-  const { corefile = corefileOf(snapshot).text } = options
-  // If the test names an ingress class, the simulation assumes that no other ingress controller serves the same hosts.
-  const isClassGiven = options.ingress?.ingressClass !== undefined
-  // Builds the simulated ingress controller, once for each argument. The argument is `input`, or a copy of it whose
-  // objects have other creation times (see `inOtherOrders` below).
-  const controllerOf = memoizeByIdentity((variant: Input) =>
-    ingressOf(
-      variant.objects.filter(isAnalysedKind),
-      inferMainController(input, options.ingress).options,
-      isClassGiven,
-    ),
-  )
+  const { corefile = corefileOf(input.snapshot).text } = options
+  const controllerOf = createControllerFactory(input, options)
   const controller = controllerOf(input)
   const isComplete = options.isComplete === true
   return {
@@ -186,4 +168,37 @@ function buildClusterUnderTest(loadedInput: Input, options: LoadOptions): Cluste
     connections: () => printConnections(input, { isComplete }),
     nginxConfig: ({ host } = {}) => printServerBlocks(controller.model, host),
   }
+}
+
+function throwIfInvalid(input: Input): void {
+  const fatalProblems = input.problems.filter(
+    // `CLI_REFUSED` marks an object that fails API validation, and `CLI_UNKNOWN_FIELD` one with an unknown field.
+    (problem) => isUnreadableInput(problem) || ['CLI_REFUSED', 'CLI_UNKNOWN_FIELD'].includes(problem.code),
+  )
+  if (fatalProblems.length > 0) throw new InputError(fatalProblems.map(printProblem).join('\n'))
+}
+
+/** Returns the name of the node whose Service rules are tested. */
+function selectNode({ snapshot }: Input, options: LoadOptions): string {
+  const nodes = sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? '')
+  const { node = nodes[0] ?? 'node-1' } = options
+  if (nodes.length > 0 && !nodes.includes(node))
+    throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
+  return node
+}
+
+/**
+ * Returns a function that builds the simulated ingress controller, once for each argument. The argument is `input`, or
+ * a copy of it whose objects have other creation times.
+ */
+function createControllerFactory(input: Input, options: LoadOptions): (variant: Input) => IngressUnderTest {
+  // If the test names an ingress class, the simulation assumes that no other ingress controller serves the same hosts.
+  const isClassGiven = options.ingress?.ingressClass !== undefined
+  return memoizeByIdentity((variant: Input) =>
+    ingressOf(
+      variant.objects.filter(isAnalysedKind),
+      inferMainController(input, options.ingress).options,
+      isClassGiven,
+    ),
+  )
 }

@@ -76,8 +76,8 @@ function manifestFiles(parts: readonly unknown[]): readonly { readonly name: str
  * @kubernetes/client-node into strings. Throws `InputError` for a malformed object, such as one without a kind.
  */
 function printObjects(source: ObjectSource): string {
-  // `flattenSource` unpacks lists such as a ServiceList, and `objectWithListKind` gives an item without a kind that of its list.
-  // `normalizeObjects` normalizes the results and reports the unusable ones.
+  // `flattenSource` unpacks lists such as a ServiceList, and `objectWithListKind` gives an item without a kind that of
+  // its list. `normalizeObjects` normalizes the results and reports the unusable ones.
   const { items, problems: sourceProblems } = flattenSource(source)
   const { objects, problems } = normalizeObjects(items.map(objectWithListKind))
   const errors = [...sourceProblems, ...problems].filter(({ severity }) => severity === 'error')

@@ -65,8 +65,8 @@ function serverNameWords(node: ReturnType<typeof renderConfig>[number]): readonl
  */
 function replaceAssumedAddresses(text: string, { objects, snapshot, problems }: Input): string {
   const names = new Map<string | undefined, string>()
-  // Derives the simulation's Pods from the Pod and workload manifests. `isAnalysedKind` keeps the kinds that are simulated,
-  // and `appliedObjects` adds defaults and drops duplicates, as `kubectl apply` would.
+  // Derives the simulation's Pods from the Pod and workload manifests. `isAnalysedKind` keeps the kinds that are
+  // simulated, and `appliedObjects` adds defaults and drops duplicates, as `kubectl apply` would.
   const pods = assumedPods(appliedObjects(objects.filter(isAnalysedKind)))
   for (const pod of pods.filter(({ isAddressAssumed }) => isAddressAssumed))
     for (const ip of [pod.ipv4, pod.ipv6]) names.set(ip, `pod/${pod.namespace}/${pod.name}`)
