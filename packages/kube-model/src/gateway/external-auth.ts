@@ -30,8 +30,8 @@ export function whyInvalidExternalAuth({
 }
 
 /**
- * Resolves the backend and applies defaults. The filter must have passed `whyInvalidExternalAuth`. If the backend cannot be
- * used, returns a `Fault`: the reason and message for a status condition.
+ * Resolves the backend and applies defaults. The filter must have passed `whyInvalidExternalAuth`. If the backend
+ * cannot be used, returns a `Fault`: the reason and message for a status condition.
  */
 export function resolveExternalAuth(
   { backendRef, http = {} }: ExternalAuthFilter,

@@ -1,5 +1,5 @@
 // Validates the filters of an HTTPRoute or GRPCRoute rule, and combines them into one `ResolvedFilters`. Called by
-// rules.ts.
+// validate-rule.ts and rule-targets.ts.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { HeaderModifier, RouteFilter, UrlRewrite } from '../objects/gateway-route.ts'
@@ -118,7 +118,7 @@ function hasControlCharacter(text: string): boolean {
  * changes, extensions and mirrors accumulate in order. The first redirect and the last CORS filter apply. Rewrites are
  * merged field by field, and later ones win.
  *
- * @param mirrorBackend - resolves a mirror's backendRef, or returns `undefined` to drop the mirror
+ * @param resolveMirrorBackend - resolves a mirror's backendRef, or returns `undefined` to drop the mirror
  */
 export function combineFilters(
   filters: readonly RouteFilter[],

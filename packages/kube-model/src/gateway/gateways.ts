@@ -12,14 +12,10 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { quoteFound } from '../problem.ts'
 import { buildCondition, type Condition, conditionIfError, type Fault, isFault, isTrue } from './conditions.ts'
-import { resolveListeners, type SocketReservations } from './listeners.ts'
-import {
-  allowsNamespace,
-  checkCertificateRenewal,
-  type GatewayResolverContext,
-  parentKey,
-  resolveCertificate,
-} from './references.ts'
+import { hostnameOnlyReservations, type SocketReservations } from './listener-conflicts.ts'
+import { acceptedCondition, resolveListenerSets } from './listener-sets.ts'
+import { resolveListeners } from './listeners.ts'
+import { checkCertificateRenewal, type GatewayResolverContext, parentKey, resolveCertificate } from './references.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
@@ -86,15 +82,6 @@ function validateGateway(
 }
 
 /**
- * Returns the reservations to use for the listeners of a rejected Gateway. Such listeners must not occupy sockets, so
- * `acceptedBySocket` is a throwaway map. They still reserve their hostnames, so that a Gateway's mistake does not let
- * another namespace take over its hosts.
- */
-function hostnameOnlyReservations({ hostnameOwners }: SocketReservations): SocketReservations {
-  return { acceptedBySocket: new Map(), hostnameOwners }
-}
-
-/**
  * Resolves one Gateway with its ListenerSets, and adds their listeners to `reservations`.
  *
  * @param rejection - the error in the Gateway's parameters or addresses, if any
@@ -129,10 +116,6 @@ function resolveGateway(
     ...setListeners,
   ]
   const { clientCertificate, certificateError } = resolveClientCertificate(context, object)
-  const listenerRefsError = gatewayListeners.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
-    ? { reason: 'ListenersNotResolved', message: 'a listener has unresolved references' }
-    : undefined
-  const insecureListener = listeners.find(({ clientValidation }) => clientValidation?.isOptional)
   return {
     ref,
     object,
@@ -142,64 +125,37 @@ function resolveGateway(
     clientCertificate,
     conditions: [
       accepted,
-      buildCondition(
-        'ResolvedRefs',
-        certificateError ? { ...certificateError, path: 'spec.tls.backend.clientCertificateRef' } : listenerRefsError,
-      ),
-      ...conditionIfError(
-        'InsecureFrontendValidationMode',
-        insecureListener && {
-          reason: 'ConfigurationChanged',
-          message: `port ${insecureListener.object.port} admits clients without a valid certificate`,
-        },
-      ),
+      resolvedRefsCondition(certificateError, gatewayListeners),
+      ...insecureValidationConditions(listeners),
     ],
   }
 }
 
-interface ResolvedListenerSets {
-  readonly listenerSets: Resolved<ListenerSet>[]
-  /** If the Gateway is accepted, the listeners of the ListenerSets that it allows. */
-  readonly setListeners: ResolvedListener[]
-  /** If it is not, those listeners are here instead. They serve no traffic, but reserve their hostnames. */
-  readonly waitingListeners: ResolvedListener[]
+/** Builds a Gateway's `ResolvedRefs` condition, from its client certificate and its own listeners. */
+function resolvedRefsCondition(
+  certificateError: Fault | undefined,
+  gatewayListeners: readonly ResolvedListener[],
+): Condition {
+  if (certificateError)
+    return buildCondition('ResolvedRefs', { ...certificateError, path: 'spec.tls.backend.clientCertificateRef' })
+  if (gatewayListeners.every(({ conditions }) => isTrue(conditions, 'ResolvedRefs')))
+    return buildCondition('ResolvedRefs')
+  return buildCondition('ResolvedRefs', {
+    reason: 'ListenersNotResolved',
+    message: 'a listener has unresolved references',
+  })
 }
 
-function resolveListenerSets(
-  context: GatewayResolverContext,
-  gateway: Resolved<Gateway>,
-  sets: readonly ListenerSet[],
-  reservations: SocketReservations,
-): ResolvedListenerSets {
-  const result: ResolvedListenerSets = { listenerSets: [], setListeners: [], waitingListeners: [] }
-  // Without `allowedListeners`, a Gateway allows no ListenerSets: `{}` matches no namespace.
-  const allowedNamespaces = gateway.object.spec?.allowedListeners?.namespaces ?? {}
-  for (const set of sets) {
-    const ref = refOf(set, 'ListenerSet')
-    const specListeners = set.spec?.listeners ?? []
-    let accepted: Condition
-    if (!allowsNamespace(context, allowedNamespaces, gateway.ref, ref.namespace)) {
-      const message = `spec.allowedListeners of ${printRef(gateway.ref)} does not admit namespace ${ref.namespace}`
-      accepted = buildCondition('Accepted', { reason: 'NotAllowed', message, path: 'spec.parentRef' })
-    } else if (isTrue(gateway.conditions, 'Accepted')) {
-      const listeners = resolveListeners(context, gateway.object, ref, specListeners, reservations)
-      result.setListeners.push(...listeners)
-      accepted = acceptedCondition(listeners, ({ fault }) => fault === undefined)
-    } else {
-      const fault = { reason: 'ParentNotAccepted', message: `${printRef(gateway.ref)} is not accepted` }
-      const listeners = resolveListeners(
-        context,
-        gateway.object,
-        ref,
-        specListeners,
-        hostnameOnlyReservations(reservations),
-      )
-      result.waitingListeners.push(...listeners.map((listener) => ({ ...listener, fault })))
-      accepted = buildCondition('Accepted', { ...fault, path: 'spec.parentRef' })
-    }
-    result.listenerSets.push({ ref, object: set, conditions: [accepted] })
-  }
-  return result
+/** Returns the `InsecureFrontendValidationMode` condition if a listener treats client certificates as optional. */
+function insecureValidationConditions(listeners: readonly ResolvedListener[]): readonly Condition[] {
+  const insecureListener = listeners.find(({ clientValidation }) => clientValidation?.isOptional)
+  return conditionIfError(
+    'InsecureFrontendValidationMode',
+    insecureListener && {
+      reason: 'ConfigurationChanged',
+      message: `port ${insecureListener.object.port} admits clients without a valid certificate`,
+    },
+  )
 }
 
 /**
@@ -216,25 +172,6 @@ function resolveClientCertificate(
   const secret = resolveCertificate(context, refOf(gateway, 'Gateway'), reference, reason)
   if (isFault(secret)) return { certificateError: secret }
   return { clientCertificate: secret, certificateError: checkCertificateRenewal(context, secret, reason) }
-}
-
-/**
- * Builds the `Accepted` condition of a Gateway or ListenerSet. If some listeners are invalid, it is still true as long
- * as one passes `isUsable`. For a Gateway, that listener only has to be accepted, even if it lacks a certificate. For a
- * ListenerSet, it has to be able to serve traffic.
- */
-function acceptedCondition(
-  listeners: readonly ResolvedListener[],
-  isUsable: (listener: ResolvedListener) => boolean,
-): Condition {
-  const invalid = listeners.filter(({ fault }) => fault !== undefined).map(({ object }) => object.name)
-  if (invalid.length === 0 && listeners.length > 0) return buildCondition('Accepted')
-  return {
-    type: 'Accepted',
-    status: listeners.some(isUsable) ? 'True' : 'False',
-    reason: 'ListenersNotValid',
-    message: listeners.length === 0 ? 'there are no listeners' : `invalid listeners: ${invalid.join(', ')}`,
-  }
 }
 
 function validateAddresses({ spec }: Gateway): Fault | undefined {

@@ -1,6 +1,7 @@
-// Prepares Gateway API listeners for route attachment. `indexListenersByParent` reduces them to the fields that attachment
-// depends on, so that a change such as a renewed certificate does not cause routes to be resolved again. It also
-// records which listeners take requests from others. Afterwards, `withAttachedRoutes` adds the routes to the full listeners.
+// Prepares Gateway API listeners for route attachment. `indexListenersByParent` reduces them to the fields that
+// attachment depends on, so that a change such as a renewed certificate does not cause routes to be resolved again. It
+// also records which listeners take requests from others. Afterwards, `withAttachedRoutes` adds the routes to the full
+// listeners.
 //
 // A "parent" is what a route's `parentRefs` name: a Gateway or a ListenerSet. A listener's `ref` is the parent that
 // defines it, and its `object` is the entry in that parent's `spec.listeners`.
@@ -54,20 +55,24 @@ export function indexListenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly AttachableListener[]> {
   const entries = gateways.flatMap((gateway, gatewayIndex) => listenerEntries(gateway, gatewayIndex))
-  recordShadowing(entries)
+  const shadowingByEntry = findShadowingListeners(entries)
   const byParent = groupBy(
-    entries.filter(({ isWaiting }) => !isWaiting).map(({ attachableListener }) => attachableListener),
+    entries
+      .filter(({ isWaiting }) => !isWaiting)
+      .map((entry) => buildAttachableListener(entry, shadowingByEntry.get(entry) ?? [])),
     ({ ref }) => ref,
   )
   const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets])
   return new Map(parents.map(({ ref }) => [printRef(ref), byParent.get(ref) ?? []]))
 }
 
+/** A listener, with what is needed to compare it with the listeners of other Gateways. */
 interface ListenerEntry {
+  readonly id: string
+  readonly gateway: ResolvedGateway
   /** The Gateways are sorted oldest first, so a higher index means a newer one. */
   readonly gatewayIndex: number
   readonly listener: ResolvedListener
-  readonly attachableListener: AttachableListener & { readonly shadowedBy: ShadowingListener[] }
   readonly parentCreatedMs: number
   /** True if the listener belongs to a ListenerSet whose Gateway is not accepted. */
   readonly isWaiting: boolean
@@ -76,34 +81,35 @@ interface ListenerEntry {
 function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readonly ListenerEntry[] {
   const parents = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
   return listenersIncludingWaiting(gateway).map((listener) => {
-    const { ref, object, hostname, supportedKinds } = listener
-    const attachableListener = {
-      id: listenerId(listener),
-      gateway: gateway.ref,
-      ref,
-      object,
-      hostname,
-      supportedKinds,
-      validatesClientCertificates: frontendValidation(gateway.object, object) !== undefined,
-      shadowedBy: [] as ShadowingListener[],
-    }
     // An object without a creation time, as in a manifest, counts as the newest.
-    const parentCreatedMs = creationTimeMs(parents.get(ref) ?? {}) ?? Number.MAX_VALUE
+    const parentCreatedMs = creationTimeMs(parents.get(listener.ref) ?? {}) ?? Number.MAX_VALUE
     return {
+      id: listenerId(listener),
+      gateway,
       gatewayIndex,
       listener,
-      attachableListener,
       parentCreatedMs,
       isWaiting: gateway.waitingListeners?.includes(listener) === true,
     }
   })
 }
 
+function buildAttachableListener(
+  { id, gateway, listener }: ListenerEntry,
+  shadowedBy: readonly ShadowingListener[],
+): AttachableListener {
+  const { ref, object, hostname, supportedKinds } = listener
+  const validatesClientCertificates = frontendValidation(gateway.object, object) !== undefined
+  return { id, gateway: gateway.ref, ref, object, hostname, supportedKinds, validatesClientCertificates, shadowedBy }
+}
+
 /**
- * Fills in `shadowedBy`. For example, a listener for `*.example.org` is shadowed by one for `shop.example.org` on the
- * same address and port, if their Gateways are in different namespaces.
+ * Returns the listeners that shadow each entry. For example, a listener for `*.example.org` is shadowed by one for
+ * `shop.example.org` on the same address and port, if their Gateways are in different namespaces.
  */
-function recordShadowing(entries: readonly ListenerEntry[]): void {
+function findShadowingListeners(
+  entries: readonly ListenerEntry[],
+): ReadonlyMap<ListenerEntry, readonly ShadowingListener[]> {
   // `heldSocket` is the address and port on which a listener reserves its hostname, even if it has an error (`fault`).
   const reserving = entries.filter(({ listener }) => listener.heldSocket !== undefined)
   // If two listeners have the same socket and hostname, prefer the valid one. Putting it last makes it win in the map.
@@ -112,16 +118,20 @@ function recordShadowing(entries: readonly ListenerEntry[]): void {
   const valid = reserving.filter(({ listener }) => !listener.fault)
   for (const entry of [...invalid, ...valid])
     bySocketAndHostname.set(`${entry.listener.heldSocket} ${entry.listener.hostname}`, entry)
-  // The covering hostnames of `a.example.org` are itself, `*.example.org`, `*.org` and `*`.
-  for (const { gatewayIndex, listener, attachableListener, parentCreatedMs } of reserving) {
-    const { id, gateway, hostname } = attachableListener
+  const shadowingByEntry = new Map<ListenerEntry, ShadowingListener[]>()
+  for (const { id, gateway, gatewayIndex, listener, parentCreatedMs } of reserving) {
+    const { hostname } = listener
+    // The covering hostnames of `a.example.org` are itself, `*.example.org`, `*.org` and `*`.
     for (const coveringHostname of new Set(coveringHostnames(hostname))) {
       const shadowed = bySocketAndHostname.get(`${listener.heldSocket} ${coveringHostname}`)
-      if (shadowed === undefined || shadowed.attachableListener.gateway.namespace === gateway.namespace) continue
+      if (shadowed === undefined || shadowed.gateway.ref.namespace === gateway.ref.namespace) continue
       const hasNewerGateway = gatewayIndex > shadowed.gatewayIndex
-      shadowed.attachableListener.shadowedBy.push({ id, gateway, hostname, parentCreatedMs, hasNewerGateway })
+      const shadowing = shadowingByEntry.get(shadowed) ?? []
+      shadowing.push({ id, gateway: gateway.ref, hostname, parentCreatedMs, hasNewerGateway })
+      shadowingByEntry.set(shadowed, shadowing)
     }
   }
+  return shadowingByEntry
 }
 
 /** Returns copies of the Gateways in which each listener has its attached routes. */

@@ -11,10 +11,10 @@ import { type Fault, isFault } from './conditions.ts'
 import type { ResolveOptions } from './resolution.ts'
 
 /**
- * A listener that is rejected because its hostname is already taken, for example by a route of an older Gateway. `id`
- * identifies the listener by its parent, name, port and hostname.
+ * A listener that is rejected because its hostname is already taken, for example by a route of an older Gateway.
  */
 export interface ListenerRejection {
+  /** Identifies the listener by its parent, name, port and hostname. */
   readonly listenerId: string
   readonly message: string
 }
@@ -25,7 +25,6 @@ export interface GatewayResolverContext {
   readonly listenerRejectionsOf: (id: string) => readonly ListenerRejection[]
   readonly snapshot: GatewaySnapshot
   readonly options: ResolveOptions
-  /** The ReferenceGrants, by namespace. */
   readonly grantsByNamespace: ReadonlyMap<string | undefined, readonly ReferenceGrant[]>
 }
 

@@ -25,46 +25,22 @@ import type { Condition, Fault } from './conditions.ts'
  * or `undefined` if the value is usable.
  */
 export interface ResolveOptions {
+  // Which objects to resolve
+
   /** The `spec.controllerName` of the GatewayClasses to handle. */
   readonly controllerName: string
   /** Further class names to handle regardless of their controller, or `*` for all. This is for offline analysis. */
   readonly assumedClasses?: readonly string[] | undefined
+  /** Reports whether to handle the Gateways and routes of a namespace. The default is all namespaces. */
+  readonly watches?: (namespace: string) => boolean
   /**
    * Lets a listener serve requests although its Secret is missing, which is still reported. This is for manifests,
    * which rarely include keys.
    */
   readonly assumesCertificates?: boolean | undefined
-  /** Reports whether to handle the Gateways and routes of a namespace. The default is all namespaces. */
-  readonly watches?: (namespace: string) => boolean
-  /**
-   * Returns a key for the address and port on which a listener is served, or an error. Listeners with the same socket
-   * can conflict, even across Gateways. The default is one socket for each Gateway and port.
-   */
-  readonly socketOf?: (gateway: Gateway, listener: Listener) => string | Fault
-  /**
-   * For a listener that `socketOf` rejects, returns the socket at which its clients still arrive. The listener reserves
-   * its hostname there (`heldSocket`). The default is one socket for each Gateway and port.
-   */
-  readonly reachedSocketOf?: (gateway: Gateway, listener: Listener) => string | undefined
-  readonly checkCertificate?: (secret: Secret) => string | undefined
-  /**
-   * Returns an error if a Secret was updated with an unusable certificate. The data plane then keeps serving the last
-   * good version, so the error is only reported.
-   */
-  readonly checkRenewal?: (secret: Secret) => string | undefined
-  readonly checkCaBundle?: (configMap: ConfigMap) => string | undefined
-  readonly checkRegex?: (pattern: string) => string | undefined
-  /** Checks the ExtensionRef filters that apply to one backend of a rule. By default, all are rejected. */
-  readonly checkExtensions?: (namespace: string, references: readonly GatewayReference[]) => Fault | undefined
-  /**
-   * Reports whether these ExtensionRef filters ask for TLS to the backend without verifying its certificate. A
-   * BackendTLSPolicy for the backend takes precedence.
-   */
-  readonly skipsVerification?: (namespace: string, references: readonly GatewayReference[]) => boolean
-  /** Whether the ExternalAuth filter is supported, for HTTP and without `forwardBody`. The default is false. */
-  readonly asksExternalAuth?: boolean
-  /** Checks the size of a route. `copies` is the number of listener and hostname pairs that it attaches to. */
-  readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
+
+  // What the data plane supports
+
   /** Whether TLS passthrough, TCP and UDP listeners are supported. The default is false. */
   readonly servesStreams?: boolean
   /**
@@ -75,13 +51,48 @@ export interface ResolveOptions {
    * With `servesStreams`, whether TLS and HTTPS listeners may share a port, distinguished by SNI. The default is false.
    */
   readonly mixesTlsAndHttps?: boolean
+  /** Whether the ExternalAuth filter is supported, for HTTP and without `forwardBody`. The default is false. */
+  readonly asksExternalAuth?: boolean
+  /** The status codes that the data plane can retry. The default is all. */
+  readonly retryCodes?: readonly number[]
+  /**
+   * Reports whether these ExtensionRef filters ask for TLS to the backend without verifying its certificate. A
+   * BackendTLSPolicy for the backend takes precedence.
+   */
+  readonly skipsVerification?: (namespace: string, references: readonly GatewayReference[]) => boolean
+
+  // Where listeners receive traffic
+
+  /**
+   * Returns a key for the address and port on which a listener is served, or an error. Listeners with the same socket
+   * can conflict, even across Gateways. The default is one socket for each Gateway and port.
+   */
+  readonly socketOf?: (gateway: Gateway, listener: Listener) => string | Fault
+  /**
+   * For a listener that `socketOf` rejects, returns the socket at which its clients still arrive. The listener reserves
+   * its hostname there (`heldSocket`). The default is one socket for each Gateway and port.
+   */
+  readonly reachedSocketOf?: (gateway: Gateway, listener: Listener) => string | undefined
+
+  // The data plane's own checks
+
+  readonly checkCertificate?: (secret: Secret) => string | undefined
+  /**
+   * Returns an error if a Secret was updated with an unusable certificate. The data plane then keeps serving the last
+   * good version, so the error is only reported.
+   */
+  readonly checkRenewal?: (secret: Secret) => string | undefined
+  readonly checkCaBundle?: (configMap: ConfigMap) => string | undefined
+  readonly checkRegex?: (pattern: string) => string | undefined
+  /** Checks the ExtensionRef filters that apply to one backend of a rule. By default, all are rejected. */
+  readonly checkExtensions?: (namespace: string, references: readonly GatewayReference[]) => Fault | undefined
+  /** Checks the size of a route. `copies` is the number of listener and hostname pairs that it attaches to. */
+  readonly checkSize?: (route: ObjectRef, rules: readonly ResolvedRule[], copies: number) => string | undefined
   /**
    * Checks the `parametersRef` of a class or, if a Gateway is given, all parameters that apply to it. By default, any
    * `parametersRef` is rejected.
    */
   readonly checkParameters?: (gatewayClass: GatewayClass | undefined, gateway?: Gateway) => Fault | undefined
-  /** The status codes that the data plane can retry. The default is all. */
-  readonly retryCodes?: readonly number[]
 }
 
 /** The resolved Gateway API objects of one controller, with their conditions. Lists are in order of precedence. */

@@ -4,15 +4,14 @@
 // 1. Resolve the "parents", the objects that routes attach to: Gateways and their ListenerSets.
 // 2. Resolve each route, and attach it to the listeners of its parents.
 // 3. Protect hosts across namespaces. Where Gateways share an address and port, a newer listener with a more specific
-//    hostname could take requests from an older route. Reject each such listener (a `ListenerRejection`), by resolving the
-//    parents again with these conflicts known.
+//    hostname could take requests from an older route. Reject each such listener, by resolving the parents again with
+//    these rejections known.
 // 4. Compute what depends on the final listeners: route conditions, and the ancestors of each BackendTLSPolicy.
 
 import { deepEqual } from '../deep-equal.ts'
 import { groupBy } from '../group-by.ts'
-import { type ObjectRef, printRef } from '../objects/meta.ts'
+import { printRef } from '../objects/meta.ts'
 import { type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
-import { type BackendTlsPolicyIndex, resolveTlsPolicies } from './backends.ts'
 import { resolveClassesAndGateways } from './gateways.ts'
 import { type AttachableListener, indexListenersByParent, withAttachedRoutes } from './parent-listeners.ts'
 import type { ListenerRejection } from './references.ts'
@@ -21,6 +20,9 @@ import { type AttachedRoute, type RouteResolverContext, resolveRoute, routeServi
 import { routeKinds } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
 import { findListenerRejections, withShadowedByGateway } from './shared-hosts.ts'
+import { type BackendTlsPolicyIndex, policiesWithAncestors, resolveTlsPolicies } from './tls-policies.ts'
+
+export { policiesWithAncestors } from './tls-policies.ts' // MOVED
 
 /** A function like `resolveGateways` that reuses unchanged results between calls. */
 export type GatewayResolver = (snapshot: GatewaySnapshot, options: ResolveOptions) => GatewayResolution
@@ -46,8 +48,8 @@ export function createGatewayResolver(): GatewayResolver {
 }
 
 /**
- * Like `createGatewayResolver`, for a caller that has found hostname conflicts of its own. The listeners in `extraRejections`
- * are rejected in step 3 as well, and so remain in the result with an error condition.
+ * Like `createGatewayResolver`, for a caller that has found hostname conflicts of its own. The listeners in
+ * `extraRejections` are rejected in step 3 as well, and so remain in the result with an error condition.
  */
 export function createResolverRejecting(extraRejections: readonly ListenerRejection[]): GatewayResolver {
   let previousRules = new Map<string, ResolvedRoute['rules']>()
@@ -63,25 +65,34 @@ export function createResolverRejecting(extraRejections: readonly ListenerReject
     const byParent = indexListenersByParent(firstPass.gateways)
     const attached = resolveRoutes(context, (parent) => byParent.get(parent)).map(withPreviousRules)
     previousRules = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
+    return completeResolution(context, firstPass, attached, extraRejections)
+  }
+}
 
-    // Step 3: the conflicts depend on the attached routes, so the first pass could not know them.
-    const rejectionsByListener = groupBy(
-      [...attached.flatMap(findListenerRejections), ...extraRejections],
-      ({ listenerId }) => listenerId,
-    )
-    const { classes, gateways } =
-      rejectionsByListener.size === 0
-        ? firstPass
-        : resolveClassesAndGateways({ ...context, listenerRejectionsOf: (id) => rejectionsByListener.get(id) ?? [] })
-    // Step 4. A listener has the same `id` in both passes, so the attachments of the first pass still apply.
-    const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
-    const byListener = groupBy(attachments, ({ listener }) => listener.id)
-    return {
-      classes,
-      gateways: withAttachedRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
-      routes: markShadowedRoutes(attached, gateways),
-      policies: resolvePolicies(context.tlsPolicies, gateways, attachments),
-    }
+/** Runs steps 3 and 4 on the results of step 1 (`firstPass`) and step 2 (`attached`). */
+function completeResolution(
+  context: RouteResolverContext,
+  firstPass: Pick<GatewayResolution, 'classes' | 'gateways'>,
+  attached: readonly AttachedRoute[],
+  extraRejections: readonly ListenerRejection[],
+): GatewayResolution {
+  // Step 3: the rejections depend on the attached routes, so the first pass could not know them.
+  const rejectionsByListener = groupBy(
+    [...attached.flatMap(findListenerRejections), ...extraRejections],
+    ({ listenerId }) => listenerId,
+  )
+  const { classes, gateways } =
+    rejectionsByListener.size === 0
+      ? firstPass
+      : resolveClassesAndGateways({ ...context, listenerRejectionsOf: (id) => rejectionsByListener.get(id) ?? [] })
+  // Step 4. A listener has the same `id` in both passes, so the attachments of the first pass still apply.
+  const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
+  const byListener = groupBy(attachments, ({ listener }) => listener.id)
+  return {
+    classes,
+    gateways: withAttachedRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
+    routes: markShadowedRoutes(attached, gateways),
+    policies: resolvePolicies(context.tlsPolicies, gateways, attachments),
   }
 }
 
@@ -136,22 +147,7 @@ export function buildRouteResolverContext(snapshot: GatewaySnapshot, options: Re
     wellFormed('ReferenceGrant', snapshot.referenceGrants),
     ({ metadata }) => metadata?.namespace,
   )
-  // `listenerRejectionsOf` returns a listener's hostname conflicts, of which none are known before the routes are attached.
+  // No listener rejections are known before the routes are attached.
   const context = { snapshot, options, grantsByNamespace, listenerRejectionsOf: () => [] }
   return { ...context, tlsPolicies: resolveTlsPolicies(context) }
-}
-
-/**
- * Returns each BackendTLSPolicy with its ancestors, in the order of `gateways`. `gatewaysOf` returns the Gateways that
- * have a route to a Service, given as `namespace/name`.
- */
-export function policiesWithAncestors(
-  { resolvedPolicies }: BackendTlsPolicyIndex,
-  gateways: readonly ObjectRef[],
-  gatewaysOf: (service: string) => readonly ObjectRef[],
-): readonly ResolvedPolicy[] {
-  return resolvedPolicies.map(({ targetServiceKeys, ...policy }) => {
-    const ancestorKeys = new Set(targetServiceKeys.flatMap((service) => gatewaysOf(service).map(printRef)))
-    return { ...policy, ancestors: gateways.filter((ref) => ancestorKeys.has(printRef(ref))) }
-  })
 }

@@ -5,14 +5,16 @@ import type { GatewayReference } from '../objects/gateway.ts'
 import type { GatewayRoute, RouteRule } from '../objects/gateway-route.ts'
 import { type ObjectRef, refOf } from '../objects/meta.ts'
 import { findAcceptingListeners } from './attach.ts'
-import { type BackendTlsPolicyIndex, resolveBackend } from './backends.ts'
+import { resolveBackend } from './backends.ts'
 import { buildCondition, conditionIfError, type Fault, isFault, unsupportedValueError } from './conditions.ts'
 import { anyHostname, servedHostnames } from './hostnames.ts'
 import type { AttachableListener } from './parent-listeners.ts'
 import { type GatewayResolverContext, parentKey, referencedObjectRef } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
 import { isStreamRouteKind } from './route-kinds.ts'
-import { type RouteRules, type RuleLookups, resolveHttpAndGrpcRules, resolveStreamRules } from './rules.ts'
+import type { RuleLookups } from './rule-targets.ts'
+import { type RouteRules, resolveHttpAndGrpcRules, resolveStreamRules } from './rules.ts'
+import type { BackendTlsPolicyIndex } from './tls-policies.ts'
 
 /** The objects and options with which a route is resolved, including the BackendTLSPolicies. */
 export interface RouteResolverContext extends GatewayResolverContext {

@@ -1,6 +1,10 @@
 // Checks Gateway API objects against the structure of their CRDs: types, required fields and list limits. This is done
 // before an object is used, because manifests have not been validated by an API server, and a cluster may have other
 // versions of the CRDs.
+//
+// The first half of this file describes the `spec` of each kind (`specShapeByKind`). The second half has the checks:
+// `gatewaySchemaFaults` lists an object's violations, and `wellFormed` selects the usable objects and sorts them by
+// age.
 
 import { compareText } from '../deep-equal.ts'
 import { creationTimeMs, type KubeObject, keyOf } from '../objects/meta.ts'
@@ -11,6 +15,9 @@ import type { GatewayKind } from '../snapshot.ts'
  * A schema. A RegExp describes a string, and a pair describes a list as `[item, maxItems]`. In an object, the suffix
  * `!` marks a required field, and the key `*` matches any field. An `integer` must not be negative, and `any` accepts
  * every value.
+ *
+ * For example, `{ 'name!': 'string', ports: ['integer', 8] }` describes an object with a required string `name` and an
+ * optional list `ports` of at most 8 integers.
  */
 type Shape =
   | 'string'
@@ -41,22 +48,22 @@ const listenerShape: Shape = {
   allowedRoutes: { namespaces: allowedNamespacesShape, kinds: [{ group: 'string', 'kind!': 'string' }, 8] },
   filters: 'any',
 }
-const frontendTls: Shape = {
+const frontendTlsShape: Shape = {
   validation: { 'caCertificateRefs!': [{ ...typedReferenceShape, namespace: 'string' }, 16], mode: 'string' },
 }
 const headerShape = { 'name!': 'string', 'value!': 'string' } as const
-const headerModifier: Shape = { set: [headerShape, 16], add: [headerShape, 16], remove: ['string', 16] }
-const valueMatches: Shape = [{ ...headerShape, type: 'string' }, 16]
-const urlRewrite = {
+const headerModifierShape: Shape = { set: [headerShape, 16], add: [headerShape, 16], remove: ['string', 16] }
+const valueMatchesShape: Shape = [{ ...headerShape, type: 'string' }, 16]
+const urlRewriteShape = {
   hostname: exactHostnamePattern,
   path: { 'type!': 'string', replaceFullPath: 'string', replacePrefixMatch: 'string' },
 } as const
 const filterShape: Shape = {
   'type!': 'string',
-  requestHeaderModifier: headerModifier,
-  responseHeaderModifier: headerModifier,
-  requestRedirect: { ...urlRewrite, scheme: 'string', port: 'integer', statusCode: 'integer' },
-  urlRewrite,
+  requestHeaderModifier: headerModifierShape,
+  responseHeaderModifier: headerModifierShape,
+  requestRedirect: { ...urlRewriteShape, scheme: 'string', port: 'integer', statusCode: 'integer' },
+  urlRewrite: urlRewriteShape,
   requestMirror: {
     'backendRef!': { ...referenceShape, port: 'integer' },
     percent: 'integer',
@@ -117,7 +124,7 @@ const specShapeByKind: { readonly [K in GatewayKind]: Shape } = {
     infrastructure: { labels: { '*': 'string' }, annotations: { '*': 'string' }, parametersRef: typedReferenceShape },
     tls: {
       backend: { clientCertificateRef: referenceShape },
-      frontend: { 'default!': frontendTls, perPort: [{ 'port!': 'integer', 'tls!': frontendTls }, 64] },
+      frontend: { 'default!': frontendTlsShape, perPort: [{ 'port!': 'integer', 'tls!': frontendTlsShape }, 64] },
     },
     defaultScope: 'any',
   },
@@ -125,12 +132,12 @@ const specShapeByKind: { readonly [K in GatewayKind]: Shape } = {
   HTTPRoute: buildRouteShape({
     path: { type: 'string', value: 'string' },
     method: 'string',
-    headers: valueMatches,
-    queryParams: valueMatches,
+    headers: valueMatchesShape,
+    queryParams: valueMatchesShape,
   }),
   GRPCRoute: buildRouteShape({
     method: { type: 'string', service: 'string', method: 'string' },
-    headers: valueMatches,
+    headers: valueMatchesShape,
   }),
   TLSRoute: { ...streamRouteShape, hostnames: [hostnamePattern, 1024] },
   TCPRoute: streamRouteShape,

@@ -2,8 +2,8 @@
 // most specific hostname, so a listener for `shop.example.org` takes that host from the routes of another Gateway's
 // listener for `*.example.org`. The more specific listener is said to "shadow" the other.
 //
-// The shadowing listener is rejected if the route has a hostname and came first (`findListenerRejections`). Otherwise the route
-// loses the host, and gets a condition that says so (`withShadowedByGateway`). Called by resolve.ts.
+// The shadowing listener is rejected if the route has a hostname and came first (`findListenerRejections`). Otherwise
+// the route loses the host, and gets a condition that says so (`withShadowedByGateway`). Called by resolve.ts.
 
 import { creationTimeMs, printRef } from '../objects/meta.ts'
 import { conditionIfError, shadowedByGatewayType } from './conditions.ts'
@@ -21,7 +21,7 @@ export function findListenerRejections({ route, listeners }: AttachedRoute): rea
     findShadowedHostnames(route, listener)
       // A route without a hostname is not protected, or it would block every other namespace on the address.
       .filter(({ hostname }) => hostname !== anyHostname)
-      // The route came first if the shadowing listener's Gateway is newer than the route's (`hasNewerGateway`), and the route
+      // The route came first if the shadowing listener's Gateway is newer than the route's, and the route
       // was created no later than the Gateway or ListenerSet that defines that listener.
       .filter(({ shadowing }) => shadowing.hasNewerGateway && createdMs() <= shadowing.parentCreatedMs)
       .map(({ hostname, shadowing }) => ({

@@ -4,19 +4,14 @@
 // that the API server has now.
 
 import { deepEqual } from '../deep-equal.ts'
-import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
+import { gatewayGroup } from '../objects/gateway.ts'
 import { type KubeObject, type ObjectRef, refOf } from '../objects/meta.ts'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
-import {
-  buildCondition,
-  type Condition,
-  type Fault,
-  ignoredOptionsCondition,
-  isTrue,
-  shadowedByGatewayType,
-  shadowedByHttpRouteType,
-} from './conditions.ts'
+import { buildCondition, type Condition, type Fault, isTrue } from './conditions.ts'
+import { createConditionMerger, type MergeConditions, mergeEntries, type StoredStatus } from './merge-status.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
+
+export { shadowedCondition } from './merge-status.ts' // MOVED
 
 /** The data plane's state for a Gateway: its addresses, and whether it is programmed. */
 export interface GatewayProgress {
@@ -46,61 +41,20 @@ export interface StatusUpdate {
   readonly object: KubeObject & { readonly status: object }
 }
 
-interface StoredConditions {
-  readonly conditions?: readonly {
-    readonly type: string
-    readonly status: string
-    readonly message?: string
-    readonly lastTransitionTime?: string
-  }[]
-}
-
-/** An entry of a route's `status.parents` or a policy's `status.ancestors`, as stored in the API server. */
-interface StoredEntry extends StoredConditions {
-  readonly controllerName?: string
-  readonly parentRef?: GatewayReference
-  readonly ancestorRef?: GatewayReference
-}
-
-interface StoredStatus extends StoredConditions {
-  readonly listeners?: readonly (StoredConditions & { readonly name: string })[]
-  readonly parents?: readonly StoredEntry[]
-  readonly ancestors?: readonly StoredEntry[]
+interface UpdateContext {
+  readonly currentSnapshot: GatewaySnapshot
+  readonly options: StatusOptions
 }
 
 /**
- * Replaces this controller's stored conditions with the wanted ones, and keeps those of other controllers. A wanted
- * condition keeps its stored `lastTransitionTime` if its status is unchanged.
+ * Builds the status fields of one object. `mergeConditions(stored, wanted)` returns the wanted conditions, stamped with
+ * the object's generation, together with the stored conditions of other controllers.
  */
-type MergeConditions = (
-  stored: StoredConditions | undefined,
-  wanted: readonly Condition[],
-) => NonNullable<StoredConditions['conditions']>
-
-/** A Kubewire-specific route condition type: an Ingress on the same address serves one of the route's hosts. */
-export const shadowedCondition = 'kubewire/ShadowedByIngress'
-
-/** The condition types that this controller writes, and so removes when they no longer apply. */
-const managedConditionTypes: ReadonlySet<string> = new Set([
-  'Accepted',
-  'Programmed',
-  'ResolvedRefs',
-  'Conflicted',
-  'OverlappingTLSConfig',
-  'InsecureFrontendValidationMode',
-  'PartiallyInvalid',
-  'kubewire/SharedAddress',
-  'kubewire/LastGoodParameters',
-  'kubewire/HostnameOwned',
-  shadowedCondition,
-  shadowedByGatewayType,
-  shadowedByHttpRouteType,
-  ignoredOptionsCondition,
-])
+type BuildStatus = (stored: StoredStatus, mergeConditions: MergeConditions) => object
 
 /**
- * Lazily yields each object whose status in `currentSnapshot` needs an update. An object whose UID or generation has changed
- * since the resolution is skipped.
+ * Lazily yields each object whose status in `currentSnapshot` needs an update. An object whose UID or generation has
+ * changed since the resolution is skipped.
  */
 export function* gatewayStatusUpdates(
   resolution: GatewayResolution,
@@ -133,22 +87,14 @@ export function* gatewayStatusUpdates(
     }))
 }
 
-interface UpdateContext {
-  readonly currentSnapshot: GatewaySnapshot
-  readonly options: StatusOptions
-}
-
 /**
  * Returns an update that sets the status fields that `build` returns. Returns nothing if they are already stored, or if
  * the object has been deleted, recreated or given a new generation since the resolution.
- *
- * @param build - receives the stored status, and a function that merges conditions and stamps them with this object's
- * generation
  */
 function updateIfChanged(
   { currentSnapshot, options }: UpdateContext,
   { ref, object }: Pick<Resolved<KubeObject>, 'ref' | 'object'>,
-  build: (stored: StoredStatus, mergeConditions: MergeConditions) => object,
+  build: BuildStatus,
 ): readonly StatusUpdate[] {
   const kind = ref.kind as GatewayKind
   const collection = currentSnapshot[gatewayKinds[kind]]
@@ -161,8 +107,8 @@ function updateIfChanged(
   return deepEqual(stored, status) ? [] : [{ kind, object: { ...latest, status } }]
 }
 
-// Gateway conditions have no `controllerName` field, so the name goes into the message. `orphanedGatewayUpdates` uses the
-// message to recognize this controller's Gateways after their GatewayClass has been deleted.
+// Gateway conditions have no `controllerName` field, so the name goes into the message. `orphanedGatewayUpdates` uses
+// the message to recognize this controller's Gateways after their GatewayClass has been deleted.
 function programmedCondition({ controllerName }: StatusOptions): Condition {
   return { ...buildCondition('Programmed'), message: `programmed by ${controllerName}` }
 }
@@ -255,71 +201,4 @@ function listenerStatus(
     attachedRoutes: acceptedRoutes.length,
     conditions: mergeConditions(storedListener, [...conditions, buildCondition('Programmed', notProgrammed)]),
   }
-}
-
-function createConditionMerger(observedGeneration: number | undefined, now: string): MergeConditions {
-  return ({ conditions: stored = [] } = {}, wanted) => {
-    const ownConditions = wanted.map(({ type, status, reason, message }) => ({
-      type,
-      status,
-      reason,
-      message,
-      observedGeneration,
-      lastTransitionTime:
-        stored.find((candidate) => candidate.type === type && candidate.status === status)?.lastTransitionTime ?? now,
-    }))
-    return replaceOwnItems(
-      stored,
-      ownConditions,
-      ({ type }) => managedConditionTypes.has(type),
-      (a, b) => a.type === b.type,
-    )
-  }
-}
-
-/** Updates this controller's entries in a route's `parents` or a policy's `ancestors`, and keeps all others. */
-function mergeEntries(
-  stored: readonly StoredEntry[] | undefined,
-  wanted: readonly (Omit<StoredEntry, 'conditions'> & { readonly conditions: readonly Condition[] })[],
-  { controllerName }: StatusOptions,
-  mergeConditions: MergeConditions,
-): readonly StoredEntry[] | undefined {
-  if (stored === undefined && wanted.length === 0) return undefined
-  const isOwn = (entry: StoredEntry): boolean => entry.controllerName === controllerName
-  const isSame = (a: StoredEntry, b: StoredEntry): boolean =>
-    deepEqual(a.parentRef ?? a.ancestorRef, b.parentRef ?? b.ancestorRef)
-  const ownEntries = wanted.map((entry) => ({
-    ...entry,
-    controllerName,
-    conditions: mergeConditions(
-      stored?.find((candidate) => isOwn(candidate) && isSame(candidate, entry)),
-      entry.conditions,
-    ),
-  }))
-  return replaceOwnItems<StoredEntry>(stored ?? [], ownEntries, isOwn, isSame)
-}
-
-/**
- * Replaces this controller's items in a list with `own`: it updates matching items in place, removes its other items,
- * and appends new ones. The stored order is kept, because two controllers would otherwise reorder the list forever.
- */
-function replaceOwnItems<T>(
-  stored: readonly T[],
-  ownItems: readonly T[],
-  isOwn: (item: T) => boolean,
-  isSame: (a: T, b: T) => boolean,
-): readonly T[] {
-  const unmatched = [...ownItems]
-  const kept: T[] = []
-  for (const item of stored) {
-    if (!isOwn(item)) {
-      kept.push(item)
-      continue
-    }
-    const index = unmatched.findIndex((candidate) => isSame(candidate, item))
-    if (index < 0) continue
-    kept.push(unmatched[index] as T)
-    unmatched.splice(index, 1)
-  }
-  return [...kept, ...unmatched]
 }
