@@ -57,7 +57,7 @@ export function changedObjects<T>(
   }
   const added: T[] = []
   for (const object of candidates) {
-    // An object that is in both lists has only moved, so it is neither gone nor added.
+    // An object that is in both lists has only moved, so it is neither removed nor added.
     const hasMoved = removed.delete(object)
     if (!hasMoved) added.push(object)
   }

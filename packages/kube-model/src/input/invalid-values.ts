@@ -14,7 +14,7 @@ import { type KubeObject, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
-import { enumError, typeError } from './why-unusable.ts'
+import { enumError, typeError } from './field-errors.ts'
 
 /**
  * Returns a warning for each reason why an API server would reject the object.
@@ -36,9 +36,9 @@ export function validationWarnings(stored: KubeObject, decoded: DecodedFields): 
 }
 
 function apiValidationErrors(stored: KubeObject, decoded: DecodedFields): readonly ObjectFault[] {
-  const { object: withoutDefaults, typeErrors: wrongTypes } = decoded
+  const { object: withoutDefaults, typeErrors } = decoded
   const errors = [
-    ...wrongTypes.map(typeError),
+    ...typeErrors.map(typeError),
     // `apiVersion`, if set, must be the current one for the kind. `enumError` returns `undefined` if it is.
     enumError(['apiVersion'], stored.apiVersion, builtInApiVersions.get(stored.kind ?? '') ?? ''),
   ]
@@ -46,11 +46,12 @@ function apiValidationErrors(stored: KubeObject, decoded: DecodedFields): readon
   const { spec }: Service = withoutDefaults
   if (spec?.clusterIPs && !spec.clusterIP)
     errors.push({ fieldPath: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
+  // Print the paths, because the validators below report theirs as text, such as `spec.ports[0].name`.
   const basicErrors = errors
     .filter((error) => error !== undefined)
     .map(({ fieldPath, message }) => ({ field: printFieldPath(fieldPath), message }))
   // The validators below require correct types.
-  if (wrongTypes.length > 0) return basicErrors
+  if (typeErrors.length > 0) return basicErrors
   // The validators apply defaults themselves, so they get the object without defaults. A Secret is the exception,
   // because its `stringData` must already be merged into `data`.
   return [

@@ -10,20 +10,21 @@ import { type JsonObject, objectAt } from '../api/json.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import { nearestWord } from '../nearest-word.ts'
-import type { FieldPathError } from './why-unusable.ts'
+import type { FieldPathError } from './field-errors.ts'
 
-/** A field that an API server would reject, or a value nested in one. `steps` is its path of keys and indexes. */
+/** A field that an API server would reject, or a value nested in one. */
 interface RejectedField {
   readonly fieldPath: FieldPath
+  /** For an invalid entry of a map such as `labels`, this is null, so that only the key is examined. */
   readonly value: unknown
 }
 
 /**
- * Returns an error for each of `keys` that is misplaced or misspelt, unless it is also set in the right place. For
- * example, `spec.ports[0].loadBalancerSourceRanges` gives "expected it under spec".
+ * Returns an error for each of `protectionKeys` that is misplaced or misspelt, unless it is also set in the right
+ * place. For example, `spec.ports[0].loadBalancerSourceRanges` gives "expected it under spec".
  *
  * @param decoded - the object, with its unknown fields and its values of the wrong type
- * @param parentPath - the path of the mapping in which the `keys` belong, such as `['spec']`
+ * @param parentPath - the path of the mapping in which the `protectionKeys` belong, such as `['spec']`
  */
 export function findMisplacedProtections(
   decoded: DecodedFields,
@@ -31,6 +32,11 @@ export function findMisplacedProtections(
   protectionKeys: readonly string[],
 ): readonly FieldPathError[] {
   const intendedParent = mappingAt(decoded.object, parentPath)
+  // Returns the protection that a field's name resembles, unless that one is also set in the right place.
+  const matchProtection = (field: RejectedField): string | undefined =>
+    candidateNames(field, parentPath)
+      .map((name) => resembledKey(name, protectionKeys))
+      .find((match) => match !== undefined && !intendedParent[match])
   const errors: FieldPathError[] = []
   // A work queue: the loop appends the children of each field, and so visits them too.
   const queue = rejectedFields(decoded, parentPath)
@@ -38,10 +44,7 @@ export function findMisplacedProtections(
   const visitedValues = new Set<unknown>()
   for (const field of queue) {
     const { fieldPath, value } = field
-    // Find the protection that this field's name resembles. Ignore one that is also set in the right place.
-    const key = candidateNames(field, parentPath)
-      .map((name) => resembledKey(name, protectionKeys))
-      .find((match) => match !== undefined && !intendedParent[match])
+    const key = matchProtection(field)
     // An empty list restricts nothing, so nothing is lost with it.
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
@@ -56,7 +59,7 @@ export function findMisplacedProtections(
   return errors
 }
 
-/** Returns an error if the field at `steps` is not directly under `parentPath`, or is not spelt as `key`. */
+/** Returns an error if the field at `fieldPath` is not directly under `parentPath`, or is not spelt as `key`. */
 function placementError(fieldPath: FieldPath, parentPath: readonly string[], key: string): FieldPathError | undefined {
   const isMisplaced = fieldPath.slice(0, -1).join() !== parentPath.join()
   if (isMisplaced) return { fieldPath, message: `expected it under ${parentPath.join('.')}` }
@@ -66,19 +69,25 @@ function placementError(fieldPath: FieldPath, parentPath: readonly string[], key
 /** Bounds the path in an error: a deeper field is reported with this many leading steps, followed by its own name. */
 const maxPathLength = 20
 
-function childFields(steps: FieldPath, parent: object): readonly RejectedField[] {
+function childFields(parentPath: FieldPath, parent: object): readonly RejectedField[] {
   return Object.entries(parent).map(([name, value]) => ({
-    fieldPath: [...steps.slice(0, maxPathLength), Array.isArray(parent) ? Number(name) : name],
+    fieldPath: [...parentPath.slice(0, maxPathLength), Array.isArray(parent) ? Number(name) : name],
     value,
   }))
 }
 
-/** Returns the names under which a field might have been meant to set a protection. */
+/**
+ * Returns the names under which a field might have been meant to set a protection:
+ *
+ * - Its own name: `loadBalancerSourceRange: [10.0.0.0/8]`.
+ * - The first word of each line of its value, because a YAML mistake can turn a mapping into a string:
+ *   `annotations: example.org/auth-url=http://auth`.
+ * - Its path below `parentPath`, joined with dots, because `helm --set` turns a key with unescaped dots into nested
+ *   mappings: `annotations: { example: { org/auth-url: http://auth } }`.
+ */
 function candidateNames({ fieldPath, value }: RejectedField, parentPath: readonly string[]): readonly string[] {
-  // A YAML mistake can turn a mapping into a string, so also try the first word of each of its lines.
   const firstWords = typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : []
   const names = [String(fieldPath.at(-1)), ...firstWords]
-  // `helm --set` turns a key with unescaped dots, such as an annotation name, into nested mappings. Rejoin the parts.
   if (fieldPath.length > parentPath.length + 1) names.push(fieldPath.slice(parentPath.length).join('.'))
   return names
 }
@@ -102,12 +111,12 @@ const textMaps = [['metadata', 'annotations'], ['data']]
  * map entries.
  */
 function rejectedFields(
-  { object, unknownFields, typeErrors: wrongTypes }: DecodedFields,
+  { object, unknownFields, typeErrors }: DecodedFields,
   parentPath: readonly string[],
 ): RejectedField[] {
   const fields: RejectedField[] = []
-  for (const { parentPath: steps, name, value } of unknownFields) fields.push({ fieldPath: [...steps, name], value })
-  for (const { path, mapKey, value } of wrongTypes) {
+  for (const field of unknownFields) fields.push({ fieldPath: [...field.parentPath, field.name], value: field.value })
+  for (const { path, mapKey, value } of typeErrors) {
     // A number or boolean directly under `parentPath` is in the right place, and cannot contain another setting.
     const isNumberOrBoolean = typeof value === 'number' || typeof value === 'boolean'
     if (isNumberOrBoolean && path.join() === parentPath.join()) continue
@@ -118,7 +127,7 @@ function rejectedFields(
       const allowsAnyValue = textMaps.includes(path)
       // Upper case is tolerated, because annotation keys may contain it.
       const isValid = isLabelKey(key.toLowerCase()) && (allowsAnyValue || isLabelValue(String(value)))
-      // A value that is not a string is already among `wrongTypes`. Null makes the caller examine only the key.
+      // A value that is not a string is already among `typeErrors`.
       if (!isValid && typeof value === 'string') fields.push({ fieldPath: [...path, key], value: null })
     }
   return fields

@@ -2,10 +2,8 @@
 // which build kube-proxy rules, nginx configuration and DNS records. Because those carry real traffic, what a cluster
 // would add to manifests, such as addresses and endpoints, is inferred only with the option `isPreview`.
 //
-// The input is flattened into items, one for each object as it was given. Reading an item gives an `ItemReadResult`, also
-// called a reading: the decoded `object` or, if it is unusable, the reason (`unread`). Two readings have the same
-// `identity` if their group, kind, namespace and name are equal. A reading `isProtected` if its object restricts
-// access, as an Ingress with an IP allow list does.
+// The input is flattened into items, one for each object as it was given. Each item is read on its own, which gives the
+// `object` or the reason why it is `unreadable`. Then duplicates are resolved.
 
 import { parseFieldPath } from '../decode/field-path.ts'
 import { groupBy } from '../group-by.ts'
@@ -13,18 +11,19 @@ import type { ClassOptions } from '../infer/assume-classes.ts'
 import { assumeObjects } from '../infer/assume-objects.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
-import { duplicateObjectProblem } from './duplicate-objects.ts'
+import type { GeneratorChecks, ItemReadResult, UnreadableInput } from './item-result.ts'
 import type { ObjectSource } from './object-source.ts'
-import { type GeneratorChecks, type ItemReadResult, readItem, type UnreadableInput } from './read-item.ts'
+import { readItem } from './read-item.ts'
+import { resolveDuplicates } from './resolve-duplicates.ts'
 import { flattenSource, type InputItem, isSameItem, type ParsedManifestText } from './source-items.ts'
 
 export type { DecodedFields } from '../api/decode-fields.ts'
 export { withDefaultIngressClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
+export { type FieldPathError, suggestFieldName } from './field-errors.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
+export type { FindProtections, ProtectionCheck, UnreadableInput } from './item-result.ts'
 export { findMisplacedProtections } from './lost-protections.ts'
-export type { FindProtections, ProtectionCheck, UnreadableInput } from './read-item.ts'
-export { type FieldPathError, suggestFieldName } from './why-unusable.ts'
 
 /** The result of `readObjects`. */
 export interface ReadObjectsResult {
@@ -33,9 +32,12 @@ export interface ReadObjectsResult {
   readonly lookalikeResources: readonly KubeObject[]
   /** The objects and documents that were skipped because they could not be used. */
   readonly unreadableInputs: readonly UnreadableInput[]
-  /** The problems found while reading, including those of `unread`. */
+  /** The problems found while reading, including those of `unreadableInputs`. */
   readonly problems: readonly Problem[]
-  /** Warnings about objects that are used although an API server would reject them. `addWarningsAndPositions` reports them. */
+  /**
+   * Warnings about objects that are used although an API server would reject them. `addWarningsAndPositions` reports
+   * them.
+   */
   readonly validationWarnings: readonly Problem[]
   /** If true, no object was added or removed since the previous result. If false, that is unknown. */
   readonly hasOnlyUpdates: boolean
@@ -58,7 +60,7 @@ export interface ReadObjectsResult {
  * and that has no restrictions: it does not replace a version that has them.
  *
  * @param checks - the calling generator's own checks of each object
- * @param before - an earlier result for the same `checks`, whose readings are reused for unchanged items
+ * @param before - an earlier result for the same `checks`, whose `itemResults` are reused for unchanged items
  */
 export function readObjects(
   source: ObjectSource,
@@ -87,12 +89,7 @@ export function readObjects(
     if (isLookalikeResource) lookalikeResources.push(object)
     else objects.push(object)
   }
-  const unreadableInputs: UnreadableInput[] = parsedTexts.flatMap(({ invalidDocuments }) => invalidDocuments)
-  for (const itemResult of skippedVersions) {
-    // A skipped version no longer matters once a later, usable version has replaced it.
-    const isReplaced = effectiveByIdentity.get(itemResult.identity)?.object !== undefined
-    if (itemResult.unreadable !== undefined && !isReplaced) unreadableInputs.push(itemResult.unreadable)
-  }
+  const unreadableInputs = listUnreadableInputs(parsedTexts, skippedVersions, effectiveByIdentity)
   const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
   return {
     objects: complete.objects,
@@ -107,35 +104,19 @@ export function readObjects(
   }
 }
 
-/** Chooses the version of each object that counts, and collects the problems of all versions. */
-function resolveDuplicates(itemResults: readonly ItemReadResult[]): Pick<
-  ReadObjectsResult,
-  'problems' | 'validationWarnings'
-> & {
-  /** The version that counts, by identity. */
-  readonly effectiveByIdentity: ReadonlyMap<string, ItemReadResult>
-  /** The unusable versions, including those that a later version replaced. */
-  readonly skippedVersions: readonly ItemReadResult[]
-} {
-  const effectiveByIdentity = new Map<string, ItemReadResult>()
-  const problems: Problem[] = []
-  const validationWarnings: Problem[] = []
-  const skippedVersions: ItemReadResult[] = []
-  for (const itemResult of itemResults) {
-    for (const problem of itemResult.problems) problems.push(problem)
-    for (const problem of itemResult.validationWarnings) validationWarnings.push(problem)
-    const earlier = effectiveByIdentity.get(itemResult.identity)
-    // As in a cluster, an invalid version must not replace an earlier one that restricts access, unless it restricts
-    // access too.
-    const dropsProtection = earlier?.isProtected === true && !itemResult.isProtected
-    const isUsed = !(dropsProtection && apiServerWouldReject(itemResult))
-    const duplicate = earlier && duplicateObjectProblem(earlier, itemResult, isUsed)
-    if (duplicate) problems.push(duplicate)
-    if (!isUsed) continue
-    if (itemResult.unreadable !== undefined) skippedVersions.push(itemResult)
-    effectiveByIdentity.set(itemResult.identity, itemResult)
+/** Lists the documents that do not parse, followed by the objects that were skipped. */
+function listUnreadableInputs(
+  parsedTexts: readonly ParsedManifestText[],
+  skippedVersions: readonly ItemReadResult[],
+  effectiveByIdentity: ReadonlyMap<string, ItemReadResult>,
+): readonly UnreadableInput[] {
+  const unreadableInputs: UnreadableInput[] = parsedTexts.flatMap(({ invalidDocuments }) => invalidDocuments)
+  for (const itemResult of skippedVersions) {
+    // A skipped version no longer matters once a later, usable version has replaced it.
+    const isReplaced = effectiveByIdentity.get(itemResult.identity)?.object !== undefined
+    if (itemResult.unreadable !== undefined && !isReplaced) unreadableInputs.push(itemResult.unreadable)
   }
-  return { effectiveByIdentity, skippedVersions, problems, validationWarnings }
+  return unreadableInputs
 }
 
 /**
@@ -154,7 +135,7 @@ function tryReplaceUpdatedObjects(
     const current = itemResults[at]
     if (old === current) continue
     if (!old?.object || !current?.object || old.identity !== current.identity) return undefined
-    // The objects are in the order of the readings, so the search can resume at the previous position.
+    // The objects are in the order of `itemResults`, so the search can resume at the previous position.
     objectIndex = objects.indexOf(old.object, objectIndex)
     if (objectIndex < 0 || hasProblems(old) || hasProblems(current)) return undefined
     objects[objectIndex] = current.object
@@ -164,11 +145,6 @@ function tryReplaceUpdatedObjects(
 
 function hasProblems({ problems, validationWarnings }: ItemReadResult): boolean {
   return problems.length > 0 || validationWarnings.length > 0
-}
-
-// `MODEL_` is the prefix of the decoder's problem codes, such as those for a wrong type or an unknown field.
-function apiServerWouldReject({ validationWarnings, problems }: ItemReadResult): boolean {
-  return validationWarnings.length > 0 || problems.some(({ code }) => code.startsWith('MODEL_'))
 }
 
 /** Reads the items, reusing the earlier result for each item that is unchanged, even if it has moved. */

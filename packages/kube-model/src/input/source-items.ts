@@ -36,53 +36,63 @@ export interface FlattenedSource {
  * Flattens an input into items. A text that equals the one at the same index in `previousTexts` is not parsed again.
  */
 export function flattenSource(root: ObjectSource, previousTexts: readonly ParsedManifestText[] = []): FlattenedSource {
-  const items: InputItem[] = []
-  const parsedTexts: ParsedManifestText[] = []
-  const problems: Problem[] = []
-  const ancestors = new Set<object>()
-  const add = (source: ObjectSource): void => {
-    if (typeof source === 'string') {
-      addText(source)
-    } else if (typeof source !== 'object' || source === null) {
-      // An empty object stands in for a value such as null, so that it is later reported as having no kind.
-      items.push({ rawObject: {} })
-    } else if (Symbol.iterator in source) {
-      addIterable(source)
-    } else if (isParsed(source)) {
-      addParsed(source)
-    } else if ('items' in source && Array.isArray(source.items)) {
-      for (const given of source.items)
-        items.push({ rawObject: given ?? {}, listKind: source.kind, listApiVersion: source.apiVersion })
-    } else {
-      items.push({ rawObject: source })
-    }
-  }
-  const addText = (text: string): void => {
-    const earlier = previousTexts[parsedTexts.length]
-    const parsedText = earlier?.text === text ? earlier : parseText(text, parsedTexts.length + 1)
-    parsedTexts.push(parsedText)
-    addParsed(parsedText.manifests)
-  }
-  const addParsed = (parsed: ParsedSource): void => {
-    for (const problem of parsed.problems) problems.push(problem)
-    // `placed` has the same objects as `objects`, with their source positions and any YAML keys that they repeat.
-    for (const placed of parsed.placed ?? [])
-      if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
-    const positions = new Map(parsed.placed?.map(({ object, positionOf }) => [object, positionOf]))
-    for (const given of parsed.objects) items.push({ rawObject: given ?? {}, positionOf: positions.get(given) })
-  }
-  const addIterable = (parts: Uint8Array | Iterable<ObjectSource>): void => {
-    // Bytes are iterable too, but they hold one text, not a list of inputs.
-    if (ArrayBuffer.isView(parts)) add(decodeText(parts as Uint8Array))
-    else if (!ancestors.has(parts)) {
-      // `ancestors` guards against a list that contains itself.
-      ancestors.add(parts)
-      for (const part of parts) add(part)
-      ancestors.delete(parts)
-    }
-  }
-  add(root)
+  const state: FlattenState = { items: [], parsedTexts: [], problems: [], previousTexts, ancestors: new Set() }
+  addSource(state, root)
+  const { items, parsedTexts, problems } = state
   return { items, parsedTexts, problems }
+}
+
+/** The result so far, to which the `add…` functions append. */
+interface FlattenState extends FlattenedSource {
+  readonly previousTexts: readonly ParsedManifestText[]
+  /** The iterables that enclose the current source. They guard against a list that contains itself. */
+  readonly ancestors: Set<object>
+}
+
+function addSource(state: FlattenState, source: ObjectSource): void {
+  const { items } = state
+  if (typeof source === 'string') {
+    addText(state, source)
+  } else if (typeof source !== 'object' || source === null) {
+    // An empty object replaces a value such as null, so that it is later reported as having no kind.
+    items.push({ rawObject: {} })
+  } else if (Symbol.iterator in source) {
+    addIterable(state, source)
+  } else if (isParsed(source)) {
+    addParsed(state, source)
+  } else if ('items' in source && Array.isArray(source.items)) {
+    for (const object of source.items)
+      items.push({ rawObject: object ?? {}, listKind: source.kind, listApiVersion: source.apiVersion })
+  } else {
+    items.push({ rawObject: source })
+  }
+}
+
+function addText(state: FlattenState, text: string): void {
+  const textIndex = state.parsedTexts.length
+  const earlier = state.previousTexts[textIndex]
+  const parsedText = earlier?.text === text ? earlier : parseText(text, textIndex + 1)
+  state.parsedTexts.push(parsedText)
+  addParsed(state, parsedText.manifests)
+}
+
+function addParsed({ items, problems }: FlattenState, parsed: ParsedSource): void {
+  for (const problem of parsed.problems) problems.push(problem)
+  // `placed` has the same objects as `objects`, with their source positions and any YAML keys that they repeat.
+  for (const placed of parsed.placed ?? [])
+    if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
+  const positions = new Map(parsed.placed?.map(({ object, positionOf }) => [object, positionOf]))
+  for (const object of parsed.objects) items.push({ rawObject: object ?? {}, positionOf: positions.get(object) })
+}
+
+function addIterable(state: FlattenState, parts: Uint8Array | Iterable<ObjectSource>): void {
+  // Bytes are iterable too, but they hold one text, not a list of inputs.
+  if (ArrayBuffer.isView(parts)) addSource(state, decodeText(parts as Uint8Array))
+  else if (!state.ancestors.has(parts)) {
+    state.ancestors.add(parts)
+    for (const part of parts) addSource(state, part)
+    state.ancestors.delete(parts)
+  }
 }
 
 /** Reports whether an item is unchanged. Objects are compared by identity, so they must never be mutated. */

@@ -1,24 +1,17 @@
 // Decides whether an invalid object must be skipped by the generators, which turn objects into iptables rules, nginx
 // configuration and DNS answers. An object is "unusable" if a generator cannot determine what it means. Other invalid
 // objects are still used, because objects that are built in code and never sent to an API server may reasonably omit a
-// field such as `pathType`. The file also has helpers for error messages, such as the suggestion for a misspelt field.
+// field such as `pathType`.
 
-import type { DecodedFields, FieldTypeMismatch, UndeclaredField } from '../api/decode-fields.ts'
+import type { DecodedFields, FieldTypeMismatch } from '../api/decode-fields.ts'
 import type { FieldPath } from '../decode/document.ts'
-import { nearestWord } from '../nearest-word.ts'
 import type { Ingress, IngressBackend } from '../objects/ingress.ts'
 import type { KubeObject } from '../objects/meta.ts'
 import type { Service } from '../objects/service.ts'
-import { quoteFound } from '../problem.ts'
-
-/** Why an object is unusable: an error message, and the path (`steps`) of the field that it is about. */
-export interface FieldPathError {
-  readonly fieldPath: FieldPath
-  readonly message: string
-}
+import { enumError, type FieldPathError, typeError } from './field-errors.ts'
 
 /** Returns the first reason why the object must be skipped, if there is one. */
-export function whyUnusable(object: KubeObject, { typeErrors: wrongTypes }: DecodedFields): FieldPathError | undefined {
+export function whyUnusable(object: KubeObject, { typeErrors }: DecodedFields): FieldPathError | undefined {
   const { apiVersion, kind, metadata } = object
   // An IngressClass is never skipped, even if its API version has been removed.
   if (kind === 'IngressClass') return undefined
@@ -26,7 +19,7 @@ export function whyUnusable(object: KubeObject, { typeErrors: wrongTypes }: Deco
     return { fieldPath: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
   // A Service is in the core group, so its `apiVersion` has no `GROUP/` prefix.
   if (kind === 'Service' && String(apiVersion).includes('/')) return enumError(['apiVersion'], apiVersion, 'v1')
-  const mismatch = wrongTypes.find(isInEssentialField)
+  const mismatch = typeErrors.find(isInEssentialField)
   if (mismatch !== undefined) return typeError(mismatch)
   if (metadata?.name === undefined) return { fieldPath: ['metadata', 'name'], message: 'expected a name, got none' }
   if (kind === 'Service') return serviceError(object)
@@ -51,32 +44,6 @@ function isInEssentialField({ path, expectedType, value }: FieldTypeMismatch): b
   // not a valid integer, such as the port 80.5, because the generator skips only that port.
   if (isEmptyMapping || (expectedType.kind === 'int' && typeof value === 'number')) return false
   return path.every((step) => typeof step === 'number' || essentialFields.has(step))
-}
-
-/** The JSON type to name in a message, for each kind of field that is not a string. A `message` is an API type. */
-const typeNames: { readonly [kind: string]: string } = {
-  list: 'array',
-  map: 'object',
-  message: 'object',
-  int: 'number',
-  long: 'number',
-  bool: 'boolean',
-}
-
-/** Describes a type error. The message omits the value, which may be part of a Secret. */
-export function typeError({ path, mapKey, expectedType, value }: FieldTypeMismatch): FieldPathError {
-  const message = `expected ${typeNames[expectedType.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
-  return { fieldPath: mapKey === undefined ? path : [...path, mapKey], message }
-}
-
-/** Returns an error unless the value is empty or one of the allowed values. */
-export function enumError(
-  fieldPath: FieldPath,
-  value: string | undefined,
-  ...allowed: string[]
-): FieldPathError | undefined {
-  if (!value || allowed.includes(value)) return undefined
-  return { fieldPath, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
 
 function serviceError({ spec }: Service): FieldPathError | undefined {
@@ -111,13 +78,4 @@ function backendError(fieldPath: FieldPath, backend: IngressBackend | undefined)
   const hasPort = Boolean(service?.port?.number || service?.port?.name)
   if (service?.name && hasPort) return undefined
   return { fieldPath, message: 'expected a resource, or a service with a name and a port' }
-}
-
-/** Suggests the field that an unknown `name` is a typo of. `declaredFields` has the valid fields at the same level. */
-export function suggestFieldName({ name, declaredFields }: UndeclaredField): string | undefined {
-  const names = [...declaredFields.keys()]
-  return (
-    names.find((candidate) => candidate.toLowerCase() === name.toLowerCase()) ??
-    nearestWord(name, names, name.length > 8 ? 2 : 1)
-  )
 }
