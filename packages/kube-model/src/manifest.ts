@@ -2,8 +2,10 @@
 // problem.
 
 import { decodeDocuments } from './decode/decode-documents.ts'
-import type { FieldPath, RepeatedKey } from './decode/document.ts'
+import type { FieldPath } from './decode/document.ts'
+import { flattenLists, groupRepeatedKeysByItem } from './decode/list-items.ts'
 import { pasteArtifactHint } from './decode/paste-hint.ts'
+import { createPositionFinder } from './decode/position-finder.ts'
 import type { KubeObject } from './objects/meta.ts'
 import type { Position, Problem } from './problem.ts'
 
@@ -20,7 +22,10 @@ export interface ManifestObject {
   readonly position: Position
   /** Returns the position of a field, or of its nearest existing ancestor. */
   readonly positionOf: (path: FieldPath) => Position
-  /** The keys that are repeated with a different value, if any. The object has the last value. */
+  /**
+   * The keys that are repeated with a different value, if any. The object has the last value. These are the decoded
+   * document's `repeatedKeys`, with positions instead of offsets.
+   */
   readonly duplicateKeys?: readonly {
     readonly path: FieldPath
     readonly position: Position
@@ -75,31 +80,6 @@ export function parseManifests(text: string, fileName: string): Manifests {
   return { objects: placed.map((entry) => entry.object), placed, problems }
 }
 
-/**
- * Returns a function that converts an offset to a line and column. Lines are indexed lazily, up to the requested
- * offset.
- */
-function createPositionFinder(text: string, file: string): (offset: number) => Position {
-  // The offsets at which lines start. Infinity marks the end of the text.
-  const lineStarts = [0]
-  return (offset) => {
-    let lastStart = lineStarts.at(-1) ?? 0
-    while (lastStart <= offset) {
-      const newline = text.indexOf('\n', lastStart)
-      lastStart = newline < 0 ? Number.POSITIVE_INFINITY : newline + 1
-      lineStarts.push(lastStart)
-    }
-    // Binary search for the last line that starts at or before the offset.
-    let [low, high] = [0, lineStarts.length - 1]
-    while (high - low > 1) {
-      const middle = (low + high) >> 1
-      if ((lineStarts[middle] ?? 0) <= offset) low = middle
-      else high = middle
-    }
-    return { file, line: low + 1, column: offset - (lineStarts[low] ?? 0) + 1 }
-  }
-}
-
 function isKubeObject(value: unknown): value is KubeObject {
   const object = value as KubeObject | null
   return (
@@ -108,57 +88,6 @@ function isKubeObject(value: unknown): value is KubeObject {
     typeof object.kind === 'string' &&
     typeof object.apiVersion === 'string'
   )
-}
-
-/**
- * Expands `List` objects recursively. Each item comes with its path within the document (`listPath`), such as
- * `['items', 2]`. A document that is not a list is its own only item, with an empty path.
- */
-function flattenLists(
-  value: unknown,
-  listPath: FieldPath,
-): readonly { readonly item: unknown; readonly listPath: FieldPath }[] {
-  const { apiVersion, kind, items } = (value ?? {}) as { readonly [key: string]: unknown }
-  if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, listPath }]
-  // Go programs such as the API server may write an empty list as `items: null`. Any other object without an `items`
-  // array is an ordinary object whose kind happens to end in "List".
-  if (!Array.isArray(items)) return items === null ? [] : [{ item: value, listPath }]
-  // In a typed list from the API, such as a ServiceList, the items have no `kind` or `apiVersion`.
-  const withListType = (item: unknown): unknown => {
-    const lacksKind = typeof item === 'object' && item !== null && !('kind' in item)
-    return lacksKind && kind !== 'List' ? { apiVersion, kind: kind.slice(0, -'List'.length), ...item } : item
-  }
-  return items.flatMap((item, at) => flattenLists(withListType(item), [...listPath, 'items', at]))
-}
-
-/**
- * Groups duplicate keys by the list item that contains them, with paths relative to that item. The map's keys are the
- * items' joined `listPath`, such as `items,2`. Duplicates in the `List` itself are assigned to its first item.
- */
-function groupRepeatedKeysByItem(
-  keys: readonly RepeatedKey[],
-  items: readonly { readonly listPath: FieldPath }[],
-): ReadonlyMap<string, readonly RepeatedKey[]> {
-  const groups = new Map<string, RepeatedKey[]>()
-  const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ listPath }) => listPath.join()))
-  for (const key of keys) {
-    const prefixLength = itemPrefixLength(key.path, itemPaths)
-    const isInItem = prefixLength !== undefined
-    const itemPath = isInItem ? key.path.slice(0, prefixLength).join() : (items[0]?.listPath.join() ?? '')
-    const group = groups.get(itemPath) ?? []
-    group.push({ ...key, path: isInItem ? key.path.slice(prefixLength) : key.path })
-    groups.set(itemPath, group)
-  }
-  return groups
-}
-
-/**
- * Returns how many leading steps of a path name a list item: 2 for `['items', 0, 'spec']`, and 0 if the document is not
- * a list. Returns `undefined` if the path is not inside an item.
- */
-function itemPrefixLength(path: FieldPath, itemPaths: ReadonlySet<string>): number | undefined {
-  for (let length = 0; length < path.length; length++) if (itemPaths.has(path.slice(0, length).join())) return length
-  return undefined
 }
 
 function manifestProblem(code: string, message: string, position: Position): Problem {

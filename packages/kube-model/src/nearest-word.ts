@@ -1,8 +1,8 @@
 // Finds the word that a user probably meant, for "did you mean" hints and typo detection.
 
 /**
- * Returns the known word with the smallest edit distance to `word`, if that is at most `maxEdits` and less than the
- * known word's length. The first one wins a tie.
+ * Returns the candidate with the smallest edit distance to `word`, if that is at most `maxEdits` and less than the
+ * candidate's length. The first one wins a tie.
  */
 export function nearestWord(word: string, candidates: readonly string[], maxEdits = 2): string | undefined {
   let best: string | undefined

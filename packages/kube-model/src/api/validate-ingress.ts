@@ -7,7 +7,7 @@ import type { ApiObject } from './api-object.ts'
 import { type FieldError, invalidValue, requiredField, unsupportedValue } from './field-error.ts'
 import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, subdomainProblem } from './validate-meta.ts'
-import { portNameProblems } from './validate-service.ts'
+import { portNameProblems } from './validate-port.ts'
 
 /** The deprecated annotation that `spec.ingressClassName` replaces. */
 export const ingressClassAnnotation = 'kubernetes.io/ingress.class'

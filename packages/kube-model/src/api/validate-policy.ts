@@ -4,7 +4,7 @@
 import type { ApiObject } from './api-object.ts'
 import { type FieldError, invalidValue } from './field-error.ts'
 import { type JsonObject, objectAt, objectsAt } from './json.ts'
-import { invalidPortMessage, isPort } from './validate-service.ts'
+import { invalidPortMessage, isPort } from './validate-port.ts'
 
 /** Validates the numeric `port` and `endPort` in all ingress and egress rules. Port names are not checked. */
 export function validateNetworkPolicyPorts(policy: ApiObject): FieldError[] {

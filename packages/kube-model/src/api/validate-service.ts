@@ -1,4 +1,4 @@
-// Defaults and validates Services, and lists their warnings. The errors follow kube-apiserver in wording and order.
+// Validates the spec and status of Services. The errors follow kube-apiserver in wording and order.
 // Used to check manifests and by mini-apiserver, this project's API server.
 // Source: kube-apiserver 1.37 `pkg/apis/core/validation` (ValidateService, ValidateServiceClusterIPsRelatedFields).
 
@@ -8,39 +8,14 @@ import type { FieldError } from './field-error.ts'
 import { duplicateValue, forbiddenField, invalidValue, requiredField, unsupportedValue } from './field-error.ts'
 import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, labelErrors, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
+import { invalidPortMessage, isPort, portNameProblems } from './validate-port.ts'
 import { specialAddressProblem } from './validate-slice.ts'
+
+export { serviceWarnings, setServiceDefaults } from './service-defaults.ts' // MOVED
 
 const protocols = ['SCTP', 'TCP', 'UDP']
 const serviceTypes = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
-const defaultAffinitySeconds = 3 * 60 * 60
 const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
-/** The error message for an invalid port number. */
-export const invalidPortMessage = 'must be between 1 and 65535, inclusive'
-
-/** Applies the API server's defaults to a Service, in place. */
-export function setServiceDefaults(service: ApiObject): void {
-  const spec = objectAt(service, 'spec')
-  service['spec'] = spec
-  spec['type'] ||= 'ClusterIP'
-  spec['sessionAffinity'] ||= 'None'
-  if (spec['sessionAffinity'] === 'None') delete spec['sessionAffinityConfig']
-  if (spec['sessionAffinity'] === 'ClientIP') {
-    const timeout = numberAt(objectAt(objectAt(spec, 'sessionAffinityConfig'), 'clientIP'), 'timeoutSeconds')
-    spec['sessionAffinityConfig'] = { clientIP: { timeoutSeconds: timeout ?? defaultAffinitySeconds } }
-  }
-  for (const port of objectsAt(spec, 'ports')) {
-    port['protocol'] ||= 'TCP'
-    if (port['targetPort'] === undefined || port['targetPort'] === 0 || port['targetPort'] === '') {
-      port['targetPort'] = port['port'] ?? 0
-    }
-  }
-  if (spec['type'] === 'ExternalName') return
-  spec['internalTrafficPolicy'] ??= 'Cluster'
-  const isExternal = spec['type'] === 'NodePort' || spec['type'] === 'LoadBalancer'
-  if (isExternal || textsAt(spec, 'externalIPs').length > 0) spec['externalTrafficPolicy'] ||= 'Cluster'
-  if (spec['type'] === 'LoadBalancer') spec['allocateLoadBalancerNodePorts'] ??= true
-}
-
 /**
  * Validates a Service after defaulting. `old` is the stored version, for an update. `_context` is unused; it exists
  * because mini-apiserver calls all validators with the same arguments.
@@ -130,24 +105,6 @@ function portErrors(
   const appProblem = port['appProtocol'] == null ? undefined : qualifiedNameProblem(appProtocol)
   if (appProblem !== undefined) errors.push(invalidValue(`${path}.appProtocol`, appProtocol, appProblem))
   return errors
-}
-
-/** Reports whether a number is a valid port, from 1 to 65535. */
-export function isPort(value: number): boolean {
-  return Number.isInteger(value) && value >= 1 && value <= 65535
-}
-
-/** Returns the error messages for an invalid port name (apimachinery's `IsValidPortName`). */
-export function portNameProblems(name: string): string[] {
-  const problems: string[] = []
-  if (name.length > 15) problems.push('must be no more than 15 characters')
-  if (!/^[-a-z0-9]+$/.test(name)) {
-    problems.push('must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)')
-  }
-  if (!/[a-z]/.test(name)) problems.push('must contain at least one letter (a-z)')
-  if (name.includes('--')) problems.push('must not contain consecutive hyphens')
-  if (/^-|-$/.test(name)) problems.push('must not begin or end with a hyphen')
-  return problems
 }
 
 function affinityErrors(spec: JsonObject): FieldError[] {
@@ -321,24 +278,4 @@ function loadBalancerIngressErrors(entry: JsonObject, path: string): FieldError[
   const hostProblem = subdomainProblem(hostname)
   if (hostProblem !== undefined) errors.push(invalidValue(`${path}.hostname`, hostname, hostProblem))
   return errors
-}
-
-/** Returns the messages that the API server sends in `Warning` headers for a Service. */
-export function serviceWarnings(service: ApiObject): string[] {
-  const spec = objectAt(service, 'spec')
-  const isHeadless = spec['clusterIP'] === 'None'
-  const warnings: string[] = []
-  if (isHeadless && textAt(spec, 'loadBalancerIP') !== '')
-    warnings.push('spec.loadBalancerIP is ignored for headless services')
-  if (isHeadless && textsAt(spec, 'externalIPs').length > 0)
-    warnings.push('spec.externalIPs is ignored for headless services')
-  if (isHeadless && spec['sessionAffinity'] !== 'None')
-    warnings.push('spec.SessionAffinity is ignored for headless services')
-  if (textsAt(spec, 'externalIPs').length > 0) {
-    warnings.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters')
-  }
-  if (spec['trafficDistribution'] === 'PreferClose') {
-    warnings.push('spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"')
-  }
-  return warnings
 }

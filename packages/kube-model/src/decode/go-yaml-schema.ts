@@ -6,7 +6,7 @@ import { FAILSAFE_SCHEMA, type Schema, Type } from 'js-yaml'
 
 /**
  * Each unquoted `<<`, YAML's merge key, is parsed as this prefix plus a serial number, so that several in one mapping
- * remain separate keys. That lets yaml-stream.ts apply merges as go-yaml does: in order of appearance, overriding
+ * remain separate keys. That lets yaml-to-json.ts apply merges as go-yaml does: in order of appearance, overriding
  * earlier keys. The prefix starts with NUL, which YAML text cannot contain unescaped.
  */
 export const mergeKeyPrefix = '\0<<'
@@ -66,7 +66,7 @@ function parseInteger(text: string): number | undefined {
 
 function parseFloating(text: string): number | undefined {
   if (!/^[-+.\d]/.test(text)) return undefined
-  // JSON has neither infinity nor NaN. Both become NaN here, which yaml-stream.ts reports as an error.
+  // JSON has neither infinity nor NaN. Both become NaN here, which yaml-to-json.ts reports as an error.
   if (/^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/.test(text)) return Number.NaN
   const withoutUnderscores = text.replaceAll('_', '')
   if (!/^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i.test(withoutUnderscores)) return undefined

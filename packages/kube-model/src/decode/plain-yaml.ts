@@ -26,7 +26,6 @@ export function parseYaml(text: string): YamlDocument | { readonly error: string
       lineCounter: lines,
     })
     const error = document.errors[0]
-    // `pasteArtifactHint` extends the message if the text has a Markdown fence or a no-break space, as pasted text often does.
     if (error)
       return {
         error:

@@ -15,7 +15,7 @@ interface MappingEntry {
  * a repeated key is searched for nested repetitions.
  *
  * @param root - the parse tree of `text`, which is one YAML document. A node's `start` and `end` are offsets in `text`.
- * @param start - the offset of `text` in its YAML stream, which is added to the offsets in the results
+ * @param documentOffset - the offset of `text` in its YAML stream, which is added to the offsets in the results
  */
 export function findRepeatedKeys(
   root: YamlNode,

@@ -4,9 +4,10 @@
 import { type LoadOptions, load, YAMLException } from 'js-yaml'
 import { deepEqual } from '../deep-equal.ts'
 import { type DecodedDocument, manifestLimits, type RepeatedKey, tooDeepMessage } from './document.ts'
-import { goYamlSchema, mergeKeyPrefix } from './go-yaml-schema.ts'
+import { goYamlSchema } from './go-yaml-schema.ts'
 import { findRepeatedKeys } from './repeated-keys.ts'
 import { createYamlOffsetFinder, parseYamlNodeTree, skipSpaceAndComments } from './yaml-offsets.ts'
+import { toJson, type ValueBudget } from './yaml-to-json.ts'
 
 // `goYamlSchema` reads scalars as kubectl's Go YAML library does. With `json: true`, the last of duplicate keys wins.
 const loadOptions = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.maxDepth } as LoadOptions
@@ -15,7 +16,7 @@ const loadOptions = { schema: goYamlSchema, json: true, maxDepth: manifestLimits
 export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
   // Limit the number of decoded values, because nested aliases (`*name`) can expand exponentially. Without aliases, a
-  // text has at most `text.length` values. Aliases may add `maxAliasNodes` more.
+  // text has at most `text.length` values. Aliases may add `maxAliasNodes` more. All documents share this budget.
   const budget = { remainingValues: text.length + manifestLimits.maxAliasNodes }
   let start = 0
   for (const separator of text.matchAll(/^---.*/gm)) {
@@ -34,12 +35,10 @@ export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   return [...documents, decodeDocument(text.slice(start), start, budget)]
 }
 
-/** The number of values that `toJson` may still create, shared by all documents of a text. */
-interface ValueBudget {
-  remainingValues: number
-}
+/** The budget that remains after a document with an error, so that small documents after it can still be decoded. */
+const minValuesAfterError = 10_000
 
-/** Decodes one document. `start` is its offset in the whole stream, to which all returned offsets refer. */
+/** Decodes one document. `documentOffset` is its offset in the whole stream, to which all returned offsets refer. */
 function decodeDocument(text: string, documentOffset: number, budget: ValueBudget): DecodedDocument {
   const offset = documentOffset + skipSpaceAndComments(text, 0)
   try {
@@ -53,8 +52,8 @@ function decodeDocument(text: string, documentOffset: number, budget: ValueBudge
       ...(hasRepeatedKey && { repeatedKeys: () => findRepeatedYamlKeys(text, documentOffset, budget) }),
     }
   } catch (error) {
-    // This document's aliases may have used up the shared budget. Leave enough for small documents that follow.
-    budget.remainingValues = Math.max(budget.remainingValues, 10_000)
+    // This document's aliases may have used up the shared budget.
+    budget.remainingValues = Math.max(budget.remainingValues, minValuesAfterError)
     if (!(error instanceof YAMLException)) return { error: (error as Error).message, offset }
     // Keep the position within this document's content, instead of on the blank lines or separator after it.
     const position = Math.min(error.mark?.position ?? 0, text.trimEnd().length)
@@ -80,7 +79,7 @@ function loadDocument(text: string): { readonly loaded: unknown; readonly hasRep
 /**
  * Returns the keys that a document repeats with a different value.
  *
- * @param start - the offset of the document in its stream
+ * @param documentOffset - the offset of the document in its stream
  * @param budget - limits alias expansion while the values of a repeated key are compared
  */
 export function findRepeatedYamlKeys(
@@ -99,37 +98,4 @@ export function findRepeatedYamlKeys(
     }
   }
   return findRepeatedKeys(parseYamlNodeTree(text, loadOptions), text, documentOffset, isEqual)
-}
-
-/** Converts a parsed value to JSON, expanding aliases and merge keys. Each value takes one from `budget`. */
-function toJson(value: unknown, depth: number, budget: ValueBudget): unknown {
-  if (--budget.remainingValues < 0)
-    throw new RangeError(`aliases expand to more than ${manifestLimits.maxAliasNodes} values`)
-  if (depth > manifestLimits.maxDepth) throw new RangeError(`${tooDeepMessage}, or an anchor contains itself`)
-  // `goYamlSchema` replaces every unquoted `<<` with a unique string that starts with `mergeKeyPrefix`, so that a
-  // mapping can have several merge keys. Where `<<` was a value and not a key, restore it.
-  if (typeof value === 'string') return value.startsWith(mergeKeyPrefix) ? '<<' : value
-  // `goYamlSchema` reads both `.nan` and `.inf` as NaN.
-  if (Number.isNaN(value)) throw new TypeError('.inf and .nan cannot be converted to JSON')
-  if (typeof value !== 'object' || value === null) return value ?? null
-  if (Array.isArray(value)) return value.map((item) => toJson(item, depth + 1, budget))
-  const entries: [string, unknown][] = []
-  for (const [key, item] of Object.entries(value)) {
-    // js-yaml turns a key that is a mapping into this string, as happens with an unrendered `{{ .Values.name }}`.
-    if (key === '[object Object]') throw new TypeError('a mapping is used as a key')
-    const converted = toJson(item, depth + 1, budget)
-    if (key.startsWith(mergeKeyPrefix)) for (const entry of mergedEntries(converted)) entries.push(entry)
-    else entries.push([key, converted])
-  }
-  return Object.fromEntries(entries)
-}
-
-// Returns the entries that a `<<` key merges in. In a list of mappings, earlier ones take precedence. The list is
-// reversed because the last entry for a key wins in `Object.fromEntries`.
-function mergedEntries(merged: unknown): readonly [string, unknown][] {
-  return (Array.isArray(merged) ? merged.toReversed() : [merged]).flatMap((source: unknown) => {
-    if (typeof source !== 'object' || source === null || Array.isArray(source))
-      throw new TypeError('<< needs a mapping or a list of mappings')
-    return Object.entries(source)
-  })
 }

@@ -55,7 +55,6 @@ const ipv6Of = (n: number): string => `fd00:10:96::${(0x8000 + n).toString(16)}`
 const addressCount = 0x7f00
 
 function allocateAddress(key: string, usedIps: Set<string>, format: (n: number) => string): string {
-  // `hashToFreeNumber` hashes the key to a number from 1 to `addressCount`, and skips numbers that are in use.
   const address = format(hashToFreeNumber(key, addressCount, (n) => usedIps.has(format(n))))
   usedIps.add(address)
   return address

@@ -5,8 +5,8 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Node } from '../objects/node.ts'
 import type { Pod } from '../objects/pod.ts'
 import { compareObjects } from '../snapshot.ts'
+import { createPodAddressAllocator } from './pod-addresses.ts'
 import { isExcludedFromEndpoints, isPodReady } from './pod-readiness.ts'
-import { hashToFreeNumber } from './stable-number.ts'
 import { workloadKinds } from './workloads.ts'
 
 /** A Pod in the manifests, or one that a workload in them would create. */
@@ -55,7 +55,7 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
   const nodes = new Map(
     objects.filter((object): object is Node => object.kind === 'Node').map((node) => [node.metadata?.name ?? '', node]),
   )
-  const context: PodContext = { allocateAddressIndex: createAddressAllocator(objects), nodes }
+  const context: PodContext = { allocateAddresses: createPodAddressAllocator(objects), nodes }
   const owners = new Set(objects.flatMap(ownerKeysOf))
   for (const object of [...objects].sort(compareObjects)) {
     const { kind = '', metadata: { name = '' } = {} } = object
@@ -68,8 +68,8 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
 }
 
 interface PodContext {
-  /** Returns an unused number for a Pod, from which `ipv4Of` and `ipv6Of` derive its placeholder addresses. */
-  readonly allocateAddressIndex: (key: string) => number
+  /** Returns an unused placeholder IPv4 and IPv6 address for the Pod with this `namespace/name`. */
+  readonly allocateAddresses: (key: string) => readonly string[]
   readonly nodes: ReadonlyMap<string, Node>
 }
 
@@ -80,34 +80,6 @@ function ownerKeysOf({ kind = '', metadata = {} }: KubeObject): string[] {
     printRef(refOf({ kind: owner.kind ?? '', metadata: { ...metadata, name: owner.name ?? '' } })),
   )
 }
-
-// The number of addresses in the placeholder range: the upper half of 10.244.0.0/16, minus its last 256 addresses.
-const addressCount = 0x7f00
-
-function createAddressAllocator(objects: readonly KubeObject[]): PodContext['allocateAddressIndex'] {
-  const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
-  return (key) => {
-    // `hashToFreeNumber` hashes the key (`namespace/name`) to an unused index, so that a Pod's address rarely depends on
-    // other Pods. That is slow once the placeholder range (`addressCount` addresses) is nearly full, so further Pods
-    // get consecutive addresses beyond the range.
-    const isNearlyFull = usedIps.size > addressCount * 0.75
-    const index = isNearlyFull
-      ? addressCount + usedIps.size
-      : hashToFreeNumber(key, addressCount, (n) => usedIps.has(ipv4Of(n)))
-    usedIps.add(ipv4Of(index))
-    return index
-  }
-}
-
-// The IPv4 addresses start at 10.244.128.0, and larger numbers continue in 10.245.0.0/16 and beyond.
-function ipv4Of(n: number): string {
-  const offset = 128 * 256 + n
-  const octets = [244 + Math.floor(offset / 65_536), Math.floor(offset / 256), offset]
-  return `10.${octets.map((octet) => octet % 256).join('.')}`
-}
-
-// The IPv6 addresses start at fd00:10:244:8000::, with 65,536 addresses in each /64.
-const ipv6Of = (n: number): string => `fd00:10:244:${(0x8000 + (n >> 16)).toString(16)}::${(n & 0xffff).toString(16)}`
 
 function buildWorkloadPods(workload: Workload, context: PodContext): AssumedPod[] {
   const { replicas = 1, template = {}, serviceName, ordinals } = workload.spec ?? {}
@@ -147,10 +119,7 @@ function buildAssumedPod(pod: Pod, origin: KubeObject, name: string, context: Po
   const { spec = {}, metadata = {} } = pod
   let addresses = knownAddresses(pod, context.nodes)
   const isAddressAssumed = addresses.length === 0
-  if (isAddressAssumed) {
-    const index = context.allocateAddressIndex(`${metadata.namespace ?? 'default'}/${name}`)
-    addresses = [ipv4Of(index), ipv6Of(index)]
-  }
+  if (isAddressAssumed) addresses = context.allocateAddresses(`${metadata.namespace ?? 'default'}/${name}`)
   const ipv4 = addresses.find((ip) => ip.includes('.'))
   const ipv6 = addresses.find((ip) => ip.includes(':'))
   return {

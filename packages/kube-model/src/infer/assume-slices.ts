@@ -18,7 +18,6 @@ export function assumeEndpointSlices(objects: readonly KubeObject[]): {
   readonly objects: readonly EndpointSlice[]
   readonly problems: readonly Problem[]
 } {
-  // `createLabelLookup` returns a function that finds the items of a namespace that match a selector.
   const selectPods = createLabelLookup(assumedPods(objects))
   // Also index the labels of all workloads and Pods, running or not. If a Service selects no Pod, its warning can then
   // distinguish a wrong selector from, for example, a Deployment with no replicas.
