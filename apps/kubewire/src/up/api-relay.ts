@@ -9,7 +9,7 @@ import { startHelperProcess } from './child.ts'
 import { DemoError } from './netns.ts'
 import { type DemoLayout, demoNetwork } from './plan.ts'
 
-/** Starts both halves of the relay to the API server's `port`. Resolves when the helper listens. */
+/** Starts both halves of the relay to the API server. Resolves when the helper listens. */
 export async function startApiRelay(layout: DemoLayout, apiServerPort: number): Promise<{ close(): Promise<void> }> {
   const socketPath = join(layout.stateDirectory, 'api.sock')
   const unixServer = createServer({ allowHalfOpen: true }, (relaySocket) => {

@@ -8,9 +8,10 @@ import type { Cluster } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'
 import { createMiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
 import { addBaseObjects } from './base-objects.ts'
-import { applyAndWatchInput, type DemoInput } from './follow-input.ts'
+import { applyAndWatchInput } from './follow-input.ts'
 import { installGatewayApi } from './gateway-api.ts'
 import { demoNetwork } from './plan.ts'
+import type { DemoInput } from './read-demo-input.ts'
 import { type GeneratedTlsSecret, generateMissingTlsSecrets } from './tls-secrets.ts'
 
 /** The running API server. */

@@ -28,7 +28,7 @@ export function startHelperProcess(namespace: string | undefined, helperArgs: re
     throw new DemoError(`the demo's ${helperArgs[0]} process exited: ${stderrTail() || 'no output'}`)
   }
   const exited = new Promise<void>((resolve) => child.once('close', () => resolve()))
-  // A write to a helper that has exited fails. Ignore that, because `next` reports the exit.
+  // A write to a helper that has exited fails. Ignore that, because `readLine` reports the exit.
   child.stdin.on('error', () => {})
   return {
     readLine,

@@ -1,13 +1,13 @@
 // `kubewire up` starts a demo cluster and runs checks (smoke tests) against it. This file defines how a check runs
 // programs in the demo and calls its API server, and has two helpers for printing shell commands. The "full demo"
-// runs in network namespaces, which needs root. Otherwise a reduced demo listens on loopback.
+// runs in network namespaces, which needs root. The demo without root listens on loopback instead.
 
 import { type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { Query, Reply } from '@kubewire/dns-core'
 import type { Cluster } from '@kubewire/informer'
-import type { DemoInput } from './follow-input.ts'
 import { inNetworkNamespace, splitCommand } from './netns.ts'
 import type { DemoLayout, DemoNetworkNamespace } from './plan.ts'
+import type { DemoInput } from './read-demo-input.ts'
 
 /** A running demo, as the checks see it. */
 export interface DemoContext {

@@ -8,12 +8,12 @@ import { type DemoApiServer, startDemoApiServer } from './api-server.ts'
 import { createDemoContext, type DemoContext } from './context.ts'
 import { proxyLogPath, startDaemons } from './daemons.ts'
 import { waitForClusterDns } from './first-answer.ts'
-import type { DemoInput } from './follow-input.ts'
 import { DemoError } from './netns.ts'
 import { createNetwork, removeNetwork } from './network.ts'
 import { type DemoLayout, demoNetwork } from './plan.ts'
 import { placePodsInNamespace, startMockPods } from './pods.ts'
 import { withProxyLog } from './proxy-failure.ts'
+import type { DemoInput } from './read-demo-input.ts'
 import { acquireStateDirectory, releaseStateDirectory } from './state-directory.ts'
 import { hasNginx } from './why-no-demo.ts'
 import { startWorkloadController } from './workloads.ts'
@@ -29,8 +29,8 @@ export interface Demo {
 }
 
 /**
- * Starts the demo. `layout` names its network namespaces and state directory, and `input` locates the manifests that fill
- * its API server. On an error, or if `signal` aborts, the parts that were already started are stopped.
+ * Starts the demo. `layout` names its network namespaces and state directory, and `input` locates the manifests that
+ * fill its API server. On an error, or if `signal` aborts, the parts that were already started are stopped.
  */
 export function startFullDemo(
   layout: DemoLayout,

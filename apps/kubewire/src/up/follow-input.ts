@@ -1,28 +1,11 @@
 // Applies the manifests of `kubewire up -f` to the API server of the local demo cluster, and applies them again
 // whenever one of their source files changes.
 
-import { basename, dirname, resolve } from 'node:path'
-import type { Input } from '@kubewire/analysis'
 import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
 import { deepEqual, type KubeObject, printProblem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
-import {
-  chooseEnvironment,
-  createFileIndex,
-  type Environment,
-  isDirectory,
-  loadPaths,
-  readConfigAt,
-  repositoryRoot,
-} from '@kubewire/manifests/internal'
 import type { MiniApiServer } from '@kubewire/mini-apiserver'
 import { adaptObjectsForDemo } from './demo-objects.ts'
-
-/** The input. `path` is a file, a directory, a kustomization, a chart, or the directory of a kubewire.yaml. */
-export interface DemoInput {
-  readonly path: string
-  /** The environment (a named list of manifest sources) to use from that kubewire.yaml. */
-  readonly env?: string
-}
+import { type DemoInput, digestOfFiles, readDemoInput } from './read-demo-input.ts'
 
 type Server = Pick<MiniApiServer, 'apply' | 'delete'>
 
@@ -39,6 +22,7 @@ export function applyAndWatchInput(
   input: DemoInput,
   report: (text: string) => void,
 ): { close(): void } {
+  let timer: NodeJS.Timeout
   let digest = digestOfFiles(input)
   // The last loaded definition of each object on the server, by kind, namespace and name. The server may have rejected
   // that definition and kept an earlier one.
@@ -47,7 +31,7 @@ export function applyAndWatchInput(
   const load = (): void => {
     const { objects, problems, skipped = [] } = readDemoInput(input)
     const errors = problems.filter(({ severity }) => severity === 'error')
-    // `adaptObjectsForDemo` adapts the objects to the demo, and sorts them so that prerequisites like Namespaces are first.
+    // The adapted objects are sorted so that prerequisites, such as Namespaces, come first.
     const loadedEntries = adaptObjectsForDemo(objects).map((object) => [printRef(refOf(object)), object] as const)
     // While a file is unreadable, perhaps half written, keep the objects that have disappeared from the input.
     const desiredObjects = problems.some(isUnreadableInput)
@@ -75,7 +59,7 @@ export function applyAndWatchInput(
     timer = setTimeout(poll, Math.max(pollMs, 20 * scanMs)).unref()
   }
   load()
-  let timer = setTimeout(poll, pollMs).unref()
+  timer = setTimeout(poll, pollMs).unref()
   return { close: () => clearTimeout(timer) }
 }
 
@@ -88,40 +72,9 @@ function withoutRepeats(report: (text: string) => void): (lines: readonly string
   }
 }
 
-/** Reads and renders the input. A directory without manifests gives no objects, rather than an error. */
-export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'problems' | 'skipped'> {
-  const environment = resolveEnvironment(input)
-  const files = [...createFileIndex(environment.config).findInputFiles(environment)]
-  const hasManifests = files.some((file) => /\.(?:ya?ml|json)$/.test(file))
-  if (!hasManifests && isDirectory(input.path)) return { objects: [], problems: [] }
-  return loadPaths(input.path, input.env ? { env: input.env } : {}).input
-}
-
-function digestOfFiles(input: DemoInput): string {
-  const environment = resolveEnvironment(input)
-  return createFileIndex(environment.config).environmentDigestOf(environment)
-}
-
 /**
- * Returns the selected environment of the kubewire.yaml at `path`. Without that file, it makes up an environment whose
- * only source is `path`. The result is used only to find the source files, which include a kustomization's bases
- * outside the directory.
- */
-function resolveEnvironment({ path, env }: DemoInput): Environment {
-  const declaredConfig = readConfigAt(path)
-  if (declaredConfig !== undefined) return chooseEnvironment(declaredConfig, env)
-  const directory = dirname(resolve(path))
-  const config = {
-    directory,
-    root: repositoryRoot(isDirectory(path) ? path : directory),
-    settings: { environments: {} },
-  }
-  return { name: '', config, sources: [{ directory: basename(resolve(path)) }] }
-}
-
-/**
- * Deletes and applies objects to get from `appliedObjects` to `desiredObjects`. Returns a message for each object that the server
- * rejected, by key.
+ * Deletes and applies objects to get from `appliedObjects` to `desiredObjects`. Returns a message for each object that
+ * the server rejected, by key.
  */
 function applyDifference(
   server: Server,

@@ -1,4 +1,4 @@
-// The reduced demo cluster that `kubewire up` runs without root. The DNS server (coredns-ts) and, if nginx is
+// The high-port demo, which `kubewire up` runs when it lacks root. The DNS server (coredns-ts) and, if nginx is
 // installed, the ingress controller (ingress-ts) listen on unprivileged ("high") ports of the host. The Service proxy
 // (kube-proxy-ts) needs root, and does not run.
 
@@ -8,19 +8,19 @@ import { join } from 'node:path'
 import { startDemoApiServer } from './api-server.ts'
 import { createDemoContext } from './context.ts'
 import { type Demo, startWithCleanup } from './demo.ts'
-import type { DemoInput } from './follow-input.ts'
 import { findHighPorts, highPortContext } from './high-port.ts'
 import { startHighPortDns } from './high-port-dns.ts'
 import { startHighPortIngress } from './high-port-ingress.ts'
 import { createLoopbackPodMapping } from './high-port-slices.ts'
 import type { DemoLayout } from './plan.ts'
 import { startMockPods } from './pods.ts'
+import type { DemoInput } from './read-demo-input.ts'
 import { startSliceRewritingProxy } from './slice-relay.ts'
 import { hasNginx } from './why-no-demo.ts'
 import { startWorkloadController } from './workloads.ts'
 
 /**
- * Starts the reduced demo. Each part adds its cleanup function to `closers`, which run in reverse order when the demo
+ * Starts the high-port demo. Each part adds its cleanup function to `closers`, which run in reverse order when the demo
  * is closed or fails to start. The result's `crashed` reports a crash of the DNS server or the ingress controller.
  */
 export function startHighPortDemo(
@@ -32,7 +32,7 @@ export function startHighPortDemo(
   return startWithCleanup(async (closers) => {
     const stateDirectory = await mkdtemp(join(tmpdir(), 'kubewire-'))
     closers.push(() => rm(stateDirectory, { recursive: true, force: true }))
-    // Root can run the reduced demo too. nginx's workers then run as another user, and must be able to traverse the
+    // Root can run the high-port demo too. nginx's workers then run as another user, and must be able to traverse the
     // directory. Confidential files in it have their own modes.
     await chmod(stateDirectory, 0o711)
     const ports = await findHighPorts()
@@ -51,12 +51,12 @@ export function startHighPortDemo(
     if (!context.hasIngress) return { context, api, crashed: dns.crashed }
 
     // The Pods are mock servers. Without root, they listen on loopback addresses instead of their Pod IPs. So
-    // ingress-ts reaches the API server through a relay that rewrites EndpointSlices to those addresses.
+    // ingress-ts reaches the API server through a proxy that rewrites EndpointSlices to those addresses.
     const podMapping = createLoopbackPodMapping(ports.firstPodPort)
     closers.push((await startMockPods(podMapping, api.cluster, report, signal)).close)
-    const relay = await startSliceRewritingProxy(api, podMapping.rewriteSlice)
-    closers.push(relay.close)
-    const ingress = await startHighPortIngress(stateDirectory, api.kubeconfigTextFor(relay.url), ports)
+    const sliceProxy = await startSliceRewritingProxy(api, podMapping.rewriteSlice)
+    closers.push(sliceProxy.close)
+    const ingress = await startHighPortIngress(stateDirectory, api.kubeconfigTextFor(sliceProxy.url), ports)
     closers.push(ingress.close)
     return { context, api, crashed: Promise.race([dns.crashed, ingress.crashed]) }
   })

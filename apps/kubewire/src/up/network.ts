@@ -1,10 +1,12 @@
 // Creates and removes the network of `kubewire up`: namespaces, veth links, routes and forwarding. The network
-// namespace `node` routes between four others, each attached by a veth pair: `pods` (the mock Pods), `addons` (the DNS
-// server and nginx), `client` (the Pod `toolbox`) and `outside` (an external client, with the extra address
-// `externalClientSecondIp`).
+// namespace `node` routes between four others, each attached by a veth pair. `role` is the name of one of these four:
+//
+//   node --+-- pods      the mock Pods
+//          +-- addons    the DNS server and nginx
+//          +-- client    the Pod `toolbox`, a client inside the cluster
+//          +-- outside   an external client
 //
 // `demoNetwork` has the cluster's addresses, and `demoVethLinks` those of the links. Address pairs are IPv4, then IPv6.
-// `runIpBatch` runs a list of `ip` commands in a namespace, and `ipAddressCommands` builds such commands to assign addresses.
 
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import {

@@ -85,15 +85,8 @@ function desiredPods(
 ): readonly Pod[] {
   const { replicas = 1, template, serviceName, ordinals } = spec
   const labels = { ...template?.metadata?.labels, [ownerLabelKey(kind)]: name }
-  return Array.from({ length: replicas }, (_, replicaIndex): Pod => {
-    if (kind !== 'StatefulSet') {
-      // The kind keeps the Pod names distinct if workloads of different kinds have the same name.
-      const prefix = kind === 'Deployment' ? name : `${name}-${kind.toLowerCase()}`
-      return {
-        metadata: { name: `${prefix}-${replicaIndex + 1}`, namespace, labels },
-        spec: { ...template?.spec, nodeName },
-      }
-    }
+
+  function statefulSetPod(replicaIndex: number): Pod {
     const ordinal = String(replicaIndex + (ordinals?.start ?? 0))
     const hostname = `${name}-${ordinal}`
     const podLabels = { 'statefulset.kubernetes.io/pod-name': hostname, 'apps.kubernetes.io/pod-index': ordinal }
@@ -101,7 +94,19 @@ function desiredPods(
       metadata: { name: hostname, namespace, labels: { ...labels, ...podLabels } },
       spec: { ...template?.spec, nodeName, hostname, ...(serviceName && { subdomain: serviceName }) },
     }
-  })
+  }
+
+  function statelessPod(replicaIndex: number): Pod {
+    // The kind keeps the Pod names distinct if workloads of different kinds have the same name.
+    const prefix = kind === 'Deployment' ? name : `${name}-${kind.toLowerCase()}`
+    return {
+      metadata: { name: `${prefix}-${replicaIndex + 1}`, namespace, labels },
+      spec: { ...template?.spec, nodeName },
+    }
+  }
+
+  const buildPod = kind === 'StatefulSet' ? statefulSetPod : statelessPod
+  return Array.from({ length: replicas }, (_, replicaIndex) => buildPod(replicaIndex))
 }
 
 /** Returns a step to delete each Pod whose workload no longer exists. */

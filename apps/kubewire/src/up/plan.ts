@@ -18,7 +18,7 @@ export interface DemoLayout {
 /** The network namespaces. `addons` is separate from `pods`, so that a mock Pod can listen on port 53 or 80 too. */
 export type DemoNetworkNamespace = 'node' | 'pods' | 'addons' | 'client' | 'outside'
 
-/** Returns the plan for the demo called `name`, which consists of letters, digits and dashes. */
+/** Returns the layout for the demo called `name`, which consists of letters, digits and dashes. */
 export function buildDemoLayout(name: string): DemoLayout {
   const namespaceName = (part: DemoNetworkNamespace): string => `${name}-${part}`
   return {
@@ -38,8 +38,9 @@ export function buildDemoLayout(name: string): DemoLayout {
 export const demoNetwork = {
   nodeName: 'node-1',
   nodeAddresses: ['192.0.2.11/24', '2001:db8::11/64'],
-  /** The external client's addresses. `externalClientSecondIp` is in another network, to test rules that filter by source. */
+  /** The external client's addresses. */
   externalClientAddresses: ['192.0.2.99/24', '2001:db8::99/64'],
+  /** A further address of the external client. It is in another network, to test rules that filter by source. */
   externalClientSecondIp: '198.51.100.7',
   /** The addresses of the Pod `toolbox` of `examples/shop`. */
   clientPodIps: ['10.244.1.200', 'fd00:10:244:1::200'],

@@ -8,8 +8,8 @@ import { type DemoCheck, runCheck } from './checks/check.ts'
 /**
  * Prints the TAP plan (`1..N`), a line per check, and the totals. Returns a failing exit code if any check fails.
  *
- * @param stopped - resolves with the reason when a daemon of the cluster exits or a signal arrives. The current check
- * then fails with that reason, and the run ends without totals.
+ * @param stopReason - resolves with the reason when a daemon of the cluster exits or a signal arrives. The current
+ * check then fails with that reason, and the run ends without totals.
  */
 export async function runChecks<Context>(
   checks: readonly DemoCheck<Context>[],

@@ -14,24 +14,24 @@ import type { DemoLayout } from './plan.ts'
  * @returns whether an earlier demo had left its `pid` file behind
  * @throws DemoError when a demo of the same name is running
  */
-export async function acquireStateDirectory(plan: DemoLayout): Promise<boolean> {
-  const pidPath = join(plan.stateDirectory, 'pid')
+export async function acquireStateDirectory(layout: DemoLayout): Promise<boolean> {
+  const pidPath = join(layout.stateDirectory, 'pid')
   const ownerPid = Number(await readFile(pidPath, 'utf8').catch(() => ''))
   if (ownerPid > 0 && ownerPid !== process.pid && (await isDemoProcess(ownerPid))) {
     throw new DemoError(
-      `a demo named ${plan.name} is already running (process ${ownerPid}); stop it, or choose another --name`,
+      `a demo named ${layout.name} is already running (process ${ownerPid}); stop it, or choose another --name`,
     )
   }
-  await removeNetwork(plan)
-  await rm(plan.stateDirectory, { recursive: true, force: true })
-  await mkdir(plan.stateDirectory, { recursive: true, mode: 0o755 })
+  await removeNetwork(layout)
+  await rm(layout.stateDirectory, { recursive: true, force: true })
+  await mkdir(layout.stateDirectory, { recursive: true, mode: 0o755 })
   await writeFile(pidPath, `${process.pid}\n`)
   return ownerPid > 0
 }
 
 /** Removes the state directory and its content. */
-export async function releaseStateDirectory(plan: DemoLayout): Promise<void> {
-  await rm(plan.stateDirectory, { recursive: true, force: true })
+export async function releaseStateDirectory(layout: DemoLayout): Promise<void> {
+  await rm(layout.stateDirectory, { recursive: true, force: true })
 }
 
 // PIDs are reused, so a process counts as a demo only if it has the argument `up`.

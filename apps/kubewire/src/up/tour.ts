@@ -1,17 +1,19 @@
 // Prints the "tour" after `kubewire up` has started its demo cluster: commands to paste into another terminal.
 //
 // Most commands come from the demo's checks, each of which is a command, such as dig or curl, with an expected output.
-// Only the full demo (`isFullDemo`), which needs root, has network namespaces and kube-proxy's rules. `toPasteableCommand`
-// makes a command ready to paste, by replacing a prefix such as `[node]` with `ip netns exec` for that namespace.
+// Only the full demo (`isFullDemo`), which needs root, has network namespaces and kube-proxy's rules.
+// `toPasteableCommand` makes a command ready to paste, by replacing a prefix such as `[node]` with `ip netns exec` for
+// that namespace.
 
 import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
-import { listUserObjects, sampleUrlsOf } from './checks/any-cluster.ts'
+import { listUserObjects } from './checks/any-cluster.ts'
 import { type DemoCheck, isExpected } from './checks/check.ts'
+import { sampleUrlsOf } from './checks/generated-ingress-checks.ts'
 import { selectTourChecks } from './checks/registry.ts'
 import { type DemoContext, shellQuote, sudoPrefix } from './context.ts'
 import type { Demo } from './demo.ts'
-import type { DemoInput } from './follow-input.ts'
+import type { DemoInput } from './read-demo-input.ts'
 import { hasProgram } from './why-no-demo.ts'
 
 const cliPath = process.argv[1] ?? ''

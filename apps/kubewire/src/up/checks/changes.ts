@@ -1,7 +1,8 @@
 // The checks of `kubewire up --once` that modify the running examples/shop cluster, and verify that each change takes
 // effect without a restart. Commands run in the network namespace of a Pod (`client`) or of an external client
 // (`outside`). 10.96.10.1 is the cluster IP of the Service `tea`, and curl repeats a URL that has a range like
-// `[1-40]`. Each mock Pod replies `NAME at ADDRESS …`, and `replyAddressesOf` lists the distinct addresses that replied.
+// `[1-40]`. Each mock Pod replies `NAME at ADDRESS …`, and `replyAddressesOf` lists the distinct addresses that
+// replied.
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -54,6 +55,7 @@ export const changeChecks: readonly DemoCheck[] = [
   },
   {
     name: 'scaling a Deployment updates its endpoints',
+    // The demo gives the Pods that it creates the first free addresses from 10.244.1.100.
     expected: /^10\.244\.1\.100:8080\n10\.244\.1\.101:8080\n10\.244\.1\.102:8080\n10\.244\.1\.103:8080 after /,
     describeAction: () => 'scale deployment milk to 4; [client] curl http://milk/',
     perform: async (context) => {
@@ -70,6 +72,7 @@ export const changeChecks: readonly DemoCheck[] = [
   },
   {
     name: 'editing a manifest updates DNS',
+    // 10.244.1.92 is the address of the endpoint db-2.
     expected: /^10\.244\.1\.92 after /,
     describeAction: () => 'edit 40-data.yaml: db-2 is ready; [client] dig db-2.db.data.svc.cluster.local',
     perform: async (context) => {

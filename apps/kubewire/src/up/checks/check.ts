@@ -18,7 +18,7 @@ export interface DemoCheck<Context = DemoContext> {
   readonly isInTour?: boolean
   /** Whether the action is a DNS query. Such a check runs even without root and nginx. */
   readonly isDnsQuery?: boolean
-  /** Whether the check needs the demo's node (network namespaces and kube-proxy), and so needs root. */
+  /** Whether the check needs network namespaces and kube-proxy, which the demo has only with root. */
   readonly needsFullDemo?: boolean
   /** Whether the check sends a request to the ingress controller. */
   readonly needsIngress?: boolean
@@ -100,7 +100,7 @@ export function programCheck(
 
 /**
  * Calls `attempt` until its result satisfies `isDone` or the time is up. Returns the last result with the elapsed time
- * appended, such as `404 after 120 ms`.
+ * appended: `404 after 120 ms` on success, and `200, still after 5020 ms` on a timeout.
  */
 export async function pollWithElapsedTime(
   attempt: () => Promise<string>,

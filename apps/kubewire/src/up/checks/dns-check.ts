@@ -16,8 +16,9 @@ export interface DnsCheckOptions extends ProgramCheckOptions {
 type DnsQuestion = readonly [name: string, type?: 'A' | 'AAAA' | 'SRV' | 'PTR']
 
 /**
- * Returns a check whose output has the data of one record per line, as `dig +short` prints it. With `comparesResponseCode`, the
- * output is the response code instead, and `options.reduceOutput` (a filter applied before comparing) is ignored.
+ * Returns a check whose output has the data of one record per line, as `dig +short` prints it. With
+ * `comparesResponseCode`, the output is the response code instead, and `options.reduceOutput` (a filter applied before
+ * comparing) is ignored.
  */
 export function dnsCheck(
   name: string,

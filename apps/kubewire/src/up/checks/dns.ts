@@ -6,12 +6,12 @@ import { type DemoCheck, reduceToSortedLines } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
 
 const zone = 'cluster.local'
-const reduceToResponseCode = { comparesResponseCode: true }
+const responseCodeOnly = { comparesResponseCode: true }
 
 /**
  * The arguments of `dnsCheck` are a title, the question (of type A by default), the expected output of `dig +short`,
- * and options. With `reduceToResponseCode`, the expected output is the response code instead. `reduceToSortedLines` sorts the
- * records before they are compared.
+ * and options. With `responseCodeOnly`, the expected output is the response code instead. `reduceToSortedLines` sorts
+ * the records before they are compared.
  */
 export const dnsChecks: readonly DemoCheck[] = [
   dnsCheck('a Service resolves to its cluster IP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { isInTour: true }),
@@ -20,7 +20,7 @@ export const dnsChecks: readonly DemoCheck[] = [
     'a single-stack Service has no records of the other IP family',
     [`tea.shop.svc.${zone}`, 'AAAA'],
     'NOERROR',
-    reduceToResponseCode,
+    responseCodeOnly,
   ),
   dnsCheck(
     'a named port has an SRV record',
@@ -49,18 +49,13 @@ export const dnsChecks: readonly DemoCheck[] = [
     isInTour: true,
   }),
   dnsCheck('an endpoint of a headless Service has its own record', [`db-1.db.data.svc.${zone}`], '10.244.2.91'),
-  dnsCheck(
-    'an endpoint that is not ready has no record',
-    [`db-2.db.data.svc.${zone}`],
-    'NXDOMAIN',
-    reduceToResponseCode,
-  ),
+  dnsCheck('an endpoint that is not ready has no record', [`db-2.db.data.svc.${zone}`], 'NXDOMAIN', responseCodeOnly),
   dnsCheck(
     'publishNotReadyAddresses publishes endpoints that are not ready',
     [`db-2.db-peers.data.svc.${zone}`],
     '10.244.1.92',
   ),
-  dnsCheck('a Service that does not exist is NXDOMAIN', [`nobody.shop.svc.${zone}`], 'NXDOMAIN', reduceToResponseCode),
+  dnsCheck('a Service that does not exist is NXDOMAIN', [`nobody.shop.svc.${zone}`], 'NXDOMAIN', responseCodeOnly),
   dnsCheck('queries work over TCP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { usesTcp: true }),
   dnsCheck('an IP-based Pod name resolves', [`10-244-1-200.shop.pod.${zone}`], '10.244.1.200'),
 ]

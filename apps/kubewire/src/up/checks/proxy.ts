@@ -6,8 +6,8 @@
 // the commands to try that `kubewire up` prints.
 //
 // The addresses are those of the Services and Pods in examples/shop. The Pods are mocks that reply `NAME at ADDRESS got
-// METHOD PATH … from CLIENT`, and `reduceToReplyAddresses` reduces replies to their distinct addresses. curl's exit code 7
-// means a refused connection, and 28 a timeout.
+// METHOD PATH … from CLIENT`, and `reduceToReplyAddresses` reduces replies to their distinct addresses. curl's exit
+// code 7 means a refused connection, and 28 a timeout.
 
 import { demoNetwork } from '../plan.ts'
 import { type DemoCheck, programCheck, reduceToReplyAddresses, replyAddressesOf } from './check.ts'
@@ -27,6 +27,15 @@ function curlMany(url: string): readonly [string, ...string[]] {
 
 const nodeAddress = '192.0.2.11'
 
+/** The cluster IPs of the Services that are checked. */
+const clusterIps = {
+  tea: '10.96.10.1',
+  orders: '10.96.10.4',
+  withSessionAffinity: '10.96.10.5',
+  events: '10.96.10.6',
+  withoutEndpoints: '10.96.10.7',
+} as const
+
 export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'the API server answers at its Service address',
@@ -37,7 +46,7 @@ export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'a cluster IP reaches every ready endpoint',
     'client',
-    curlMany('http://10.96.10.1/'),
+    curlMany(`http://${clusterIps.tea}/`),
     '10.244.1.11:8080\n10.244.1.12:8080\n10.244.2.11:8080',
     { ...reduceToReplyAddresses, isInTour: true },
   ),
@@ -53,35 +62,35 @@ export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'unready and terminating endpoints get no traffic',
     'client',
-    curlMany('http://10.96.10.4/'),
+    curlMany(`http://${clusterIps.orders}/`),
     '10.244.1.31:8080',
     reduceToReplyAddresses,
   ),
   {
     name: 'datagrams reach every endpoint of a UDP Service',
     expected: '10.244.1.51:5005\n10.244.1.52:5005',
-    describeAction: () => '[client] 24 datagrams to 10.96.10.6 port 5005',
+    describeAction: () => `[client] 24 datagrams to ${clusterIps.events} port 5005`,
     // `runKubewire` runs this CLI, whose hidden command `__udp-ask ADDRESS PORT COUNT` sends datagrams and prints the
     // replies.
     perform: async (context) =>
-      replyAddressesOf((await context.runKubewire('client', ['__udp-ask', '10.96.10.6', '5005', '24'])).stdout),
+      replyAddressesOf((await context.runKubewire('client', ['__udp-ask', clusterIps.events, '5005', '24'])).stdout),
   },
   programCheck(
     'TCP and UDP on one port number are separate Service ports',
     'client',
-    curl('http://10.96.10.6:5005/'),
+    curl(`http://${clusterIps.events}:5005/`),
     /^events at 10\.244\.1\.5[12]:5005 got GET/,
   ),
   programCheck(
     'a Service without endpoints refuses connections',
     'client',
-    curl('http://10.96.10.7/', '-o', '/dev/null', '-w', 'exit %{exitcode} in %{time_total} s'),
+    curl(`http://${clusterIps.withoutEndpoints}/`, '-o', '/dev/null', '-w', 'exit %{exitcode} in %{time_total} s'),
     /^exit 7 in 0\./,
   ),
   programCheck(
     'sessionAffinity keeps a client on one endpoint',
     'client',
-    curlMany('http://10.96.10.5/'),
+    curlMany(`http://${clusterIps.withSessionAffinity}/`),
     /^10\.244\.[12]\.4[12]:8080$/,
     reduceToReplyAddresses,
   ),
@@ -136,7 +145,7 @@ export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'loadBalancerSourceRanges allows a listed client',
     'outside',
-    // `externalClientSecondIp` is a second address of the external client, in the allowed range.
+    // The external client's second address is in the allowed range.
     curl('http://203.0.113.21/', '--interface', demoNetwork.externalClientSecondIp),
     /^partner at 10\.244\.1\.71:8080 /,
   ),

@@ -3,11 +3,17 @@
 //
 // With root, the full demo runs (`isFullDemo`), with network namespaces and kube-proxy-ts. Without root, only DNS and
 // the ingress controller can be reached, on loopback ports. `hasIngress` is false if the controller cannot run here.
+//
+//   input           with root          without root
+//   examples/shop   `shopChecks`       its DNS and HTTP checks, and simulated packets
+//   any other       generated checks   the generated DNS and Ingress checks
+//
+// Without the ingress controller, its checks are dropped. For examples/shop without root, they are simulated instead.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import type { DemoContext } from '../context.ts'
 import type { Demo } from '../demo.ts'
-import { readDemoInput } from '../follow-input.ts'
+import { readDemoInput } from '../read-demo-input.ts'
 import { hasProgram } from '../why-no-demo.ts'
 import { generateChecks } from './any-cluster.ts'
 import { changeChecks } from './changes.ts'
@@ -67,7 +73,6 @@ export async function selectTourChecks(context: DemoContext): Promise<readonly D
 /** Keeps the checks that can run in this demo. Without root, their commands are rewritten for loopback ports. */
 function runnableChecks(checks: readonly DemoCheck[], context: DemoContext): readonly DemoCheck[] {
   if (context.isFullDemo) return checks.filter(({ needsIngress }) => context.hasIngress || !needsIngress)
-  // Without root, a check that needs the network namespaces and kube-proxy-ts (`needsFullDemo`) cannot run.
   const curlSkipReason = hasProgram('curl') ? undefined : 'curl is not installed'
   return checks
     .filter(({ needsFullDemo, isDnsQuery }) => isDnsQuery || (context.hasIngress && !needsFullDemo))

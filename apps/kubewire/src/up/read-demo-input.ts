@@ -1,0 +1,53 @@
+// Reads the manifests that `kubewire up -f` fills its demo cluster from. follow-input.ts calls it at startup, and again
+// whenever the digest of their source files changes.
+
+import { basename, dirname, resolve } from 'node:path'
+import type { Input } from '@kubewire/analysis'
+import {
+  chooseEnvironment,
+  createFileIndex,
+  type Environment,
+  isDirectory,
+  loadPaths,
+  readConfigAt,
+  repositoryRoot,
+} from '@kubewire/manifests/internal'
+
+/** The input. `path` is a file, a directory, a kustomization, a chart, or the directory of a kubewire.yaml. */
+export interface DemoInput {
+  readonly path: string
+  /** The environment (a named list of manifest sources) to use from that kubewire.yaml. */
+  readonly env?: string
+}
+
+/** Reads and renders the input. A directory without manifests gives no objects, rather than an error. */
+export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'problems' | 'skipped'> {
+  const environment = resolveEnvironment(input)
+  const files = [...createFileIndex(environment.config).findInputFiles(environment)]
+  const hasManifests = files.some((file) => /\.(?:ya?ml|json)$/.test(file))
+  if (!hasManifests && isDirectory(input.path)) return { objects: [], problems: [] }
+  return loadPaths(input.path, input.env ? { env: input.env } : {}).input
+}
+
+/** Returns a digest of the input's source files, with which to detect that one has changed. */
+export function digestOfFiles(input: DemoInput): string {
+  const environment = resolveEnvironment(input)
+  return createFileIndex(environment.config).environmentDigestOf(environment)
+}
+
+/**
+ * Returns the selected environment of the kubewire.yaml at `path`. Without that file, it makes up an environment whose
+ * only source is `path`. The result is used only to find the source files, which include a kustomization's bases
+ * outside the directory.
+ */
+function resolveEnvironment({ path, env }: DemoInput): Environment {
+  const declaredConfig = readConfigAt(path)
+  if (declaredConfig !== undefined) return chooseEnvironment(declaredConfig, env)
+  const directory = dirname(resolve(path))
+  const config = {
+    directory,
+    root: repositoryRoot(isDirectory(path) ? path : directory),
+    settings: { environments: {} },
+  }
+  return { name: '', config, sources: [{ directory: basename(resolve(path)) }] }
+}
