@@ -29,6 +29,9 @@ export interface ProxyConfigurationText {
   readonly text: string
 }
 
+/** The proxy mode that replaces IPVS. */
+type TargetMode = 'iptables' | 'nftables'
+
 /** Extracts the KubeProxyConfiguration documents from a YAML or JSON text, such as kubeadm's configuration. */
 export function proxyConfigurationsInText(text: string, object: ObjectRef): readonly ProxyConfigurationText[] {
   // Matches `kind` in YAML or JSON. The lookbehind skips escaped JSON inside a string.
@@ -55,44 +58,56 @@ function configurationsInConfigMap({ metadata = {}, data }: ConfigMap): readonly
 }
 
 /**
- * Lists what changes when each IPVS configuration switches to `targetMode`. `problems` has the errors and warnings of all
- * configurations, whatever their mode.
+ * Lists what changes when each IPVS configuration switches to `targetMode`. `problems` has the errors and warnings of
+ * all configurations, whatever their mode.
  */
 export function auditIpvs(
   configurations: readonly ProxyConfigurationText[],
-  targetMode: 'iptables' | 'nftables',
+  targetMode: TargetMode,
 ): { readonly entries: readonly IpvsEntry[]; readonly problems: readonly Problem[] } {
   const parsed = configurations.map(({ object, text }) => ({ object, ...parseConfiguration(text, printRef(object)) }))
+  return {
+    entries: parsed.flatMap((configuration) => migrationEntries(configuration, targetMode)),
+    problems: parsed.flatMap((configuration) => configurationProblems(configuration, targetMode)),
+  }
+}
+
+/** A parsed KubeProxyConfiguration, and where it was found. `values` has its fields by name. */
+type ParsedProxyConfiguration = ReturnType<typeof parseConfiguration> & { readonly object: ObjectRef }
+
+/** Returns what changes for one configuration, or nothing if it does not use IPVS mode. */
+function migrationEntries({ object, values }: ParsedProxyConfiguration, targetMode: TargetMode): readonly IpvsEntry[] {
+  if (values?.get('mode') !== 'ipvs') return []
   const modeChange = {
     field: 'mode',
     change: `The mode becomes ${targetMode}. Connections that are open through IPVS break.`,
     action: 'Drain each node before it switches.',
   }
-  const entries = parsed.flatMap(({ object, values }) => {
-    if (values?.get('mode') !== 'ipvs') return []
-    // Defaults depend on the mode, so apply them twice: to the configuration with the new mode, and to the IPVS one.
-    const afterSwitch = new Map([...values, ['mode', targetMode]])
-    const changes = listIpvsMigrationNotes(withDefaults(afterSwitch), withDefaults(values))
-    return [modeChange, ...changes].map(
-      ({ field, change, action }): IpvsEntry => ({
-        kind: 'ipvs',
-        name: field,
-        object,
-        here: 'changed',
-        detail: change,
-        elsewhere: action,
-      }),
-    )
-  })
-  const problems = parsed.flatMap(({ object, values, problems }) => {
-    const parseProblems = problems.map((problem) => ({ ...problem, object }))
-    if (values === undefined) return parseProblems
-    // The warning about NodePorts on loopback applies only to nftables mode, so check the configuration as it will be
-    // after the switch.
-    const afterSwitch = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', targetMode]]) : values
-    return [...parseProblems, ...loopbackNodePortWarnings(withDefaults(afterSwitch), object)]
-  })
-  return { entries, problems }
+  // Defaults depend on the mode, so apply them twice: to the configuration with the new mode, and to the IPVS one.
+  const afterSwitch = new Map([...values, ['mode', targetMode]])
+  const changes = listIpvsMigrationNotes(withDefaults(afterSwitch), withDefaults(values))
+  return [modeChange, ...changes].map(
+    ({ field, change, action }): IpvsEntry => ({
+      kind: 'ipvs',
+      name: field,
+      object,
+      here: 'changed',
+      detail: change,
+      elsewhere: action,
+    }),
+  )
+}
+
+function configurationProblems(
+  { object, values, problems }: ParsedProxyConfiguration,
+  targetMode: TargetMode,
+): readonly Problem[] {
+  const parseProblems = problems.map((problem) => ({ ...problem, object }))
+  if (values === undefined) return parseProblems
+  // The warning about NodePorts on loopback applies only to nftables mode, so check the configuration as it will be
+  // after the switch.
+  const afterSwitch = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', targetMode]]) : values
+  return [...parseProblems, ...loopbackNodePortWarnings(withDefaults(afterSwitch), object)]
 }
 
 /** Prints one Markdown table of changes for each configuration. */
@@ -104,7 +119,7 @@ export function printIpvsAudit(entries: readonly IpvsEntry[]): string {
         '',
         markdownRow([`field of ${objectName}`, 'what changes', 'what to do']),
         '| --- | --- | --- |',
-        ...objectEntries.map(({ name, detail, elsewhere }) => markdownRow([name, detail, elsewhere])),
+        ...objectEntries.map(({ name, detail, elsewhere: action }) => markdownRow([name, detail, action])),
         '',
       ].join('\n'),
     )

@@ -13,6 +13,8 @@ import {
   detectRunningVersions,
   printUpgradeAdvice,
   printVersion,
+  type RunningVersion,
+  type UpgradeAdvice,
 } from '../versions/running-version.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { proxyConfigurationsInObjects } from './audit-ipvs.ts'
@@ -34,37 +36,46 @@ export function auditVersions(
   options: IngressOptions,
   ingressNginxVersion: string,
 ): readonly VersionAudit[] {
-  // Some changes apply only to certain configurations. `applicableVersionChanges` recognizes those by searching this text: the
-  // Corefile and the files mounted with it, or the `mode` line of each kube-proxy configuration.
+  // Some changes apply only to certain configurations. `applicableVersionChanges` recognizes those by searching this
+  // text: the Corefile and the files mounted with it, or the `mode` line of each kube-proxy configuration.
   const configTextsByProgram = {
     CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],
     'kube-proxy': proxyConfigurationsInObjects(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
   }
-  return (['ingress-nginx', 'CoreDNS', 'kube-proxy'] as const).flatMap((program) => {
-    // If several versions run, use the oldest.
-    const [version] = detectRunningVersions(
-      program,
-      input.objects,
-      program === 'ingress-nginx' ? ingressNginxVersion : '',
-    )
-    const hasIngresses = program === 'ingress-nginx' && input.objects.some(({ kind }) => kind === 'Ingress')
-    if (version === undefined)
-      return hasIngresses ? { markdown: `Note: ${printVersion(program, version)}.\n`, entries: [] } : []
-    const advice =
-      program === 'ingress-nginx'
-        ? [...findIngressVersionChanges(input, inferMainController(input, options), version)].map((changeAndObjects) =>
-            buildUpgradeAdvice(...changeAndObjects),
-          )
-        : applicableVersionChanges(program, version, configTextsByProgram[program].join('\n')).map((change) =>
-            buildUpgradeAdvice(change),
-          )
-    const lines = advice.map(printUpgradeAdvice)
-    // An audit entry has a support status in Kubewire (`here`) and an equivalent in Gateway API (`elsewhere`), which is
-    // empty for a version change. `version.source` is the workload or flag from which the version was read.
-    const entry = { kind: 'behaviour', name: 'version-change', object: version.source, here: 'changed' } as const
-    return {
-      markdown: markdownList(`## Changes since ${program} ${version.number}`, lines),
-      entries: lines.map((detail) => ({ ...entry, value: `${program} ${version.number}`, detail, elsewhere: '' })),
-    }
-  })
+  return [
+    ...auditIngressNginx(input, options, ingressNginxVersion),
+    ...auditProgram('CoreDNS', input, configTextsByProgram.CoreDNS.join('\n')),
+    ...auditProgram('kube-proxy', input, configTextsByProgram['kube-proxy'].join('\n')),
+  ]
+}
+
+function auditIngressNginx(input: Input, options: IngressOptions, specifiedVersion: string): readonly VersionAudit[] {
+  const program = 'ingress-nginx'
+  const [oldestVersion] = detectRunningVersions(program, input.objects, specifiedVersion)
+  if (oldestVersion === undefined) {
+    const hasIngresses = input.objects.some(({ kind }) => kind === 'Ingress')
+    return hasIngresses ? [{ markdown: `Note: ${printVersion(program, oldestVersion)}.\n`, entries: [] }] : []
+  }
+  const changes = findIngressVersionChanges(input, inferMainController(input, options), oldestVersion)
+  const advice = [...changes].map(([change, affectedObjects]) => buildUpgradeAdvice(change, affectedObjects))
+  return [buildVersionAudit(program, oldestVersion, advice)]
+}
+
+function auditProgram(program: 'CoreDNS' | 'kube-proxy', input: Input, configText: string): readonly VersionAudit[] {
+  const [oldestVersion] = detectRunningVersions(program, input.objects, '')
+  if (oldestVersion === undefined) return []
+  const changes = applicableVersionChanges(program, oldestVersion, configText)
+  const advice = changes.map((change) => buildUpgradeAdvice(change))
+  return [buildVersionAudit(program, oldestVersion, advice)]
+}
+
+function buildVersionAudit(program: string, version: RunningVersion, advice: readonly UpgradeAdvice[]): VersionAudit {
+  const lines = advice.map(printUpgradeAdvice)
+  // An audit entry has a support status in Kubewire (`here`) and an equivalent in Gateway API (`elsewhere`), which is
+  // empty for a version change. `version.source` is the workload or flag from which the version was read.
+  const entry = { kind: 'behaviour', name: 'version-change', object: version.source, here: 'changed' } as const
+  return {
+    markdown: markdownList(`## Changes since ${program} ${version.number}`, lines),
+    entries: lines.map((detail) => ({ ...entry, value: `${program} ${version.number}`, detail, elsewhere: '' })),
+  }
 }

@@ -90,7 +90,7 @@ function ingressesOfServers({ servers }: Model, predicate: (server: Server) => b
  * model omits the paths and aliases that lose a conflict.
  */
 function ingressesSharingHosts(acceptedIngresses: readonly Ingress[]): ObjectRef[] {
-  // `listHostClaims` lists the host names that an Ingress uses. A name that is only in `spec.tls` adds no paths to the host.
+  // A claim is an Ingress's use of a host name. A name that is only in `spec.tls` adds no paths to the host.
   const claims: { readonly host: string; readonly object: ObjectRef }[] = []
   for (const ingress of acceptedIngresses) {
     for (const { name, source } of listHostClaims(ingress))

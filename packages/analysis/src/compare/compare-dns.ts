@@ -1,18 +1,8 @@
 // Implements `kubewire dns compare`. It sends sample queries to a running DNS server, and compares the replies with
-// those of Kubewire's DNS server, simulated with the same Corefile and Kubernetes objects. In this file, `runningReply` is
-// the running server's reply and `kubewireReply` is Kubewire's. Each query gets a verdict: `same`, `different` or
-// `not compared`. The last two come with a `witness`: the query and both replies, as the report prints them.
+// those of Kubewire's DNS server, simulated with the same Corefile and Kubernetes objects. Each query gets a verdict:
+// `same`, `different` or `not compared`.
 
-import {
-  type DnsRecord,
-  printRecord,
-  type Query,
-  queryOf,
-  type Reply,
-  rcode,
-  rcodeName,
-  rrType,
-} from '@kubewire/dns-core'
+import { type Query, queryOf, type Reply, rcode, rrType } from '@kubewire/dns-core'
 import { parseCorefile } from '@kubewire/dns-core/corefile'
 import { InputError } from '../errors.ts'
 import {
@@ -27,17 +17,13 @@ import {
 import type { Input } from '../input/input.ts'
 import { applicableVersionChanges, detectRunningVersions, printVersion } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
-import {
-  assumedDataCause,
-  attributeToVersionChanges,
-  buildComparison,
-  type ComparedSample,
-  type Comparison,
-  findServicesWithAssumedData,
-  type SampleResult,
-  sameResult,
-} from './comparison.ts'
-import { dnsSampleQueries, printSampleQuery, type SampleQuery } from './sample-queries.ts'
+import { buildQueryResult, type QueryResult, resultForForwardedQuery } from './compare-replies.ts'
+import { buildComparison, type Comparison, findServicesWithAssumedData, type SampleResult } from './comparison.ts'
+import { printReply } from './print-records.ts'
+import { dnsSampleQueries } from './sample-queries.ts'
+import type { SampleQuery } from './sample-query.ts'
+
+export { comparableRecords } from './print-records.ts' // MOVED
 
 /** The I/O that `compareDns` needs from its caller. */
 export interface DnsCompareIo {
@@ -48,14 +34,6 @@ export interface DnsCompareIo {
   sleep(ms: number): Promise<void>
   /** Reports progress. `isSlow` marks a step that takes seconds. */
   progress(text: string, isSlow?: boolean): void
-}
-
-/** The result of one query in one round. */
-interface QueryResult {
-  readonly sampleQuery: SampleQuery
-  readonly sampleResult: SampleResult
-  /** How long the running server may keep serving this reply from its cache. */
-  readonly ttlSeconds: number
 }
 
 const maxRounds = 4
@@ -98,7 +76,7 @@ export async function compareDns(io: DnsCompareIo, runningVersion?: string): Pro
   return buildComparison('queries', await confirmDifferences(io, results, versionChanges), {
     limits: limitations,
     read: [...inputNotes, ...notes],
-    // `buildComparison` takes `[change, affectedObjects?]` tuples. No affected objects are named here.
+    // Each entry is `[change, affectedObjects?]`. No affected objects are named here.
     changes: version ? versionChanges.map((change) => [change]) : [],
   })
 }
@@ -148,8 +126,8 @@ function noteListing(title: string, names: readonly string[]): readonly string[]
 }
 
 /**
- * Sends one round of queries to the running server and to Kubewire's simulated one. `queriesToRepeat` has the queries to
- * repeat. In the first round it is undefined, and all sample queries are sent.
+ * Sends one round of queries to the running server and to Kubewire's simulated one. `queriesToRepeat` has the queries
+ * to repeat. In the first round it is undefined, and all sample queries are sent.
  */
 async function runRound(
   io: DnsCompareIo,
@@ -158,7 +136,8 @@ async function runRound(
   queriesToRepeat?: readonly SampleQuery[],
 ): Promise<{ readonly results: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
-  // `missingInputs` names the imports, files and environment variables that the Corefile uses and that were not available.
+  // `missingInputs` names the imports, files and environment variables that the Corefile uses and that were not
+  // available.
   const { server, missingInputs } = createClusterDns(input.snapshot, corefile, files)
   try {
     const listener = plainDnsListener(server)
@@ -209,17 +188,6 @@ async function mapConcurrently<T, R>(items: readonly T[], map: (item: T, index: 
 }
 
 /**
- * Handles a query that needs an upstream server, and is therefore not sent to the running server. Returns a
- * `not compared` result if the query is for a record of a cluster zone, and `undefined` otherwise.
- */
-function resultForForwardedQuery(sampleQuery: SampleQuery): QueryResult | undefined {
-  if (!sampleQuery.isClusterRecord) return undefined
-  const witness = buildComparedSample(sampleQuery, 'not asked', 'not known')
-  const sampleResult = { verdict: 'not compared', cause: 'the answer depends on another server', witness } as const
-  return { sampleQuery, sampleResult, ttlSeconds: 0 }
-}
-
-/**
  * Reports whether the complete answer would need an upstream server. The simulated server does not forward, so such a
  * query gets SERVFAIL or ends at a CNAME. A CNAME that is itself a record of a cluster zone counts as complete.
  */
@@ -227,24 +195,6 @@ function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): bo
   if (reply.rcode === rcode.SERVFAIL) return true
   const endsAtCname = type !== rrType.CNAME && reply.answer.at(-1)?.type === rrType.CNAME
   return endsAtCname && !isClusterRecord
-}
-
-/**
- * Recognizes the two differences that a change between CoreDNS versions can explain. Both concern endpoint names that
- * are derived from an IP address, such as `10-0-0-1`. A `VersionChange` explains the difference if its `symptoms`
- * pattern matches the returned text.
- */
-function symptomOf(runningReply: Reply, kubewireReply: Reply): 'endpoint name' | 'endpoint PTR' | undefined {
-  const runningRecords = new Set(printRecordsWithoutTtl(runningReply.answer))
-  const kubewireRecords = printRecordsWithoutTtl(kubewireReply.answer)
-  const onlyInKubewire = kubewireRecords.filter((line) => !runningRecords.has(line))
-  if (onlyInKubewire.length === 0 || runningReply.rcode === rcode.REFUSED) return undefined
-  // Kubewire names the endpoint `fd00::` as `fd00--0`. Older CoreDNS omits the final 0.
-  if (onlyInKubewire.every((line) => line.includes('--0.'))) return 'endpoint name'
-  // Some CoreDNS versions have no PTR record for an endpoint without a hostname. All other records must agree.
-  const isRunningSubset = runningRecords.size + onlyInKubewire.length === kubewireRecords.length
-  const ptrToDashedIp = / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./
-  return isRunningSubset && onlyInKubewire.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : undefined
 }
 
 /**
@@ -256,122 +206,4 @@ async function assertZoneServed(io: DnsCompareIo, zone: string): Promise<void> {
   if (typeof reply !== 'string' && reply.answer.some(({ type }) => type === rrType.SOA)) return
   const replyText = typeof reply === 'string' ? reply : printReply(reply)
   throw new InputError(`the server does not serve the zone ${zone}: expected its SOA record, found ${replyText}`)
-}
-
-/** Returns the result of a query that was sent to both servers. `runningReply` is an error message if no reply came. */
-function buildQueryResult(
-  sampleQuery: SampleQuery,
-  runningReply: Reply | string,
-  kubewireReply: Reply,
-  {
-    hasAssumedData,
-    versionChanges,
-  }: { readonly hasAssumedData: boolean; readonly versionChanges: readonly VersionChange[] },
-): QueryResult {
-  if (typeof runningReply === 'string') {
-    const witness = buildComparedSample(sampleQuery, 'no reply', printReply(kubewireReply))
-    return {
-      sampleQuery,
-      sampleResult: { verdict: 'not compared', cause: 'the server does not reply', witness },
-      ttlSeconds: 0,
-    }
-  }
-  const sampleResult = compareReplies(sampleQuery, runningReply, kubewireReply, hasAssumedData)
-  const symptom = sampleResult.verdict === 'different' ? symptomOf(runningReply, kubewireReply) : undefined
-  const explainingChanges =
-    symptom === undefined ? [] : versionChanges.filter(({ symptoms }) => symptoms?.test(symptom))
-  return {
-    sampleQuery,
-    sampleResult: { ...sampleResult, ...attributeToVersionChanges(explainingChanges) },
-    ttlSeconds: longestTtl(runningReply),
-  }
-}
-
-/** Returns the example that the report shows: the query, and what each server replied. */
-function buildComparedSample(sampleQuery: SampleQuery, running: string, kubewire: string): ComparedSample {
-  return {
-    subject: sampleQuery.service ?? sampleQuery.name,
-    question: printSampleQuery(sampleQuery),
-    running,
-    kubewire,
-  }
-}
-
-/**
- * Compares two replies. `hasAssumedData` means that the Service's address or endpoints were inferred, so that a different
- * answer proves nothing.
- */
-function compareReplies(
-  sampleQuery: SampleQuery,
-  runningReply: Reply,
-  kubewireReply: Reply,
-  hasAssumedData: boolean,
-): SampleResult {
-  const disagreement = (verdict: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
-    verdict,
-    cause,
-    witness: buildComparedSample(sampleQuery, print(runningReply), print(kubewireReply)),
-  })
-  if (runningReply.truncated || kubewireReply.truncated)
-    return disagreement('not compared', 'the answer is too large for DNS', printRcode)
-  if (printReply(runningReply) !== printReply(kubewireReply))
-    return hasAssumedData
-      ? disagreement('not compared', assumedDataCause)
-      : disagreement('different', describeDifference(runningReply, kubewireReply))
-  if (printOtherSections(runningReply) !== printOtherSections(kubewireReply))
-    return disagreement('different', 'other authority or additional records', printOtherSections)
-  // The server's TTL is not printed, because it counts down and the result must be equal in two rounds.
-  const printTtl = (reply: Reply): string =>
-    reply === kubewireReply ? `TTL ${longestTtl(kubewireReply)}` : 'a higher TTL'
-  return longestTtl(runningReply) > longestTtl(kubewireReply)
-    ? disagreement('different', 'the TTL is higher on the server', printTtl)
-    : sameResult
-}
-
-function describeDifference(runningReply: Reply, kubewireReply: Reply): string {
-  if (runningReply.rcode !== rcode.NOERROR && runningReply.rcode !== rcode.NXDOMAIN)
-    return `the server answers ${printRcode(runningReply)}`
-  if (runningReply.answer.length > 0)
-    return kubewireReply.answer.length > 0 ? 'other records' : 'only the server has records'
-  return kubewireReply.answer.length > 0 ? 'only Kubewire has records' : 'the name exists on one side only'
-}
-
-function longestTtl({ answer, authority }: Reply): number {
-  return [...answer, ...authority].reduce((max, { ttlSeconds }) => Math.max(max, ttlSeconds), 0)
-}
-
-function printRcode(reply: Reply): string {
-  return rcodeName(reply.rcode)
-}
-
-function printReply(reply: Reply): string {
-  return [printRcode(reply), ...printRecordsWithoutTtl(reply.answer)].join(', ')
-}
-
-function printOtherSections({ authority, additional }: Reply): string {
-  return printRecordsWithoutTtl([...authority, ...additional]).join(', ') || 'none'
-}
-
-/**
- * Prints records without their TTL and class. Owner names and SOA data are lowercased, because a cached reply keeps the
- * letter case of an earlier query.
- */
-function printRecordsWithoutTtl(records: readonly DnsRecord[]): readonly string[] {
-  const lowercased = records.map((record) => ({ ...record, name: record.name.toLowerCase() }))
-  const keepsTtl = false
-  return comparableRecords(lowercased, keepsTtl).map((line) =>
-    line.replace(' 0 IN ', ' ').replace(/(?<= SOA ).*/, (data) => data.toLowerCase()),
-  )
-}
-
-/**
- * Prints records in a form on which two correct servers agree: sorted, without duplicates, and with the SOA serial set
- * to 0. Unless `keepsTtl` is true, the TTL is set to 0 too.
- */
-export function comparableRecords(records: readonly DnsRecord[], keepsTtl: boolean): readonly string[] {
-  const lines = records.map((record) => {
-    const data = record.data.kind === 'soa' ? { ...record.data, serial: 0 } : record.data
-    return printRecord({ ...record, data, ttlSeconds: keepsTtl ? record.ttlSeconds : 0 })
-  })
-  return [...new Set(lines)].sort()
 }

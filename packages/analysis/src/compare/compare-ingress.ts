@@ -1,6 +1,6 @@
 // Implements `kubewire ingress compare`. It simulates sample requests against the nginx.conf of a running ingress-nginx
-// (`theirs`) and the one that Kubewire generates from the same objects (`ours`). It reuses the code of `kubewire diff`
-// to choose the requests and classify the differences, with ingress-nginx as the "before" side.
+// and the one that Kubewire generates from the same objects. It reuses the code of `kubewire diff` to choose the
+// requests and classify the differences, with ingress-nginx as the "before" side.
 
 import { groupBy, keyOf } from '@kubewire/kube-model'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
@@ -29,7 +29,13 @@ import {
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { findIngressVersionChanges } from '../versions/ingress-changes.ts'
-import { detectRunningVersions, isVersionInRange, printVersion } from '../versions/running-version.ts'
+import {
+  detectRunningVersions,
+  isVersionInRange,
+  printVersion,
+  type RunningVersion,
+} from '../versions/running-version.ts'
+import { canaryDifferences } from './canary-differences.ts'
 import {
   buildComparison,
   type ComparedSample,
@@ -39,21 +45,14 @@ import {
   sameResult,
 } from './comparison.ts'
 import { type ConfigSimulationResult, createConfigSimulator, defaultServerPort } from './config-simulator.ts'
-import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
+import { simulateIngressNginxLua } from './controller-lua.ts'
+import { explainDirectiveDifference } from './directive-causes.ts'
+import { type DirectiveDifference, differingDirectives, notSet } from './directive-differences.ts'
 import { luaSettingDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
-import {
-  canaryDifferences,
-  explainDirectiveDifference,
-  explainRequestDifference,
-  type IngressCompareContext,
-} from './ingress-causes.ts'
-import {
-  httpServersOf,
-  inferVersionRange,
-  readNginxConf,
-  samplesFromNginxConf,
-  simulateIngressNginxLua,
-} from './read-nginx-conf.ts'
+import { explainRequestDifference } from './ingress-causes.ts'
+import type { IngressCompareContext } from './ingress-compare-context.ts'
+import { samplesFromNginxConf } from './nginx-conf-samples.ts'
+import { httpServersOf, inferVersionRange, readNginxConf } from './read-nginx-conf.ts'
 
 /** The running controller's nginx.conf, flags and version. */
 export interface IngressCompareOptions {
@@ -89,27 +88,13 @@ export function compareIngress(
 ): Comparison {
   const runningConfig = readNginxConf(nginxConf)
   const { controller, configMapNote } = inferController(input, flags, runningConfig)
-  // The range of ingress-nginx versions that could have generated the running nginx.conf.
-  const possibleVersions = inferVersionRange(runningConfig)
-  // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
-  const exactVersion = detectRunningVersions('ingress-nginx', input.objects, runningVersion).find(
-    (candidate) => runningVersion || isVersionInRange(candidate, possibleVersions),
-  )
-  // Otherwise assume the oldest possible version, so that no change since then is missed.
-  const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: nginxConf.fileName } }
-  // `changes` lists how ingress-nginx has changed since that version, which may explain a difference.
+  const { version, versionNote } = inferVersion(input, runningConfig, nginxConf.fileName, runningVersion)
+  // `versionChanges` lists how ingress-nginx has changed since that version, which may explain a difference.
   const context = { ...controller, input, versionChanges: findIngressVersionChanges(input, controller, version) }
   // The model describes the nginx configuration that Kubewire derives from the objects.
   const model = controller.translation.value
   const kubewireConfig = sourceTree(renderConfig(model))
-  // The simulator cannot run Lua, so each side passes a function that imitates its controller's Lua blocks.
-  const simulators: Simulators = {
-    running: createConfigSimulator(
-      runningConfig,
-      simulateIngressNginxLua(model, defaultServerPort(runningConfig, 'https')),
-    ),
-    kubewire: createConfigSimulator(kubewireConfig, luaAssumingEndpoints(model)),
-  }
+  const simulators = createSimulators(runningConfig, kubewireConfig, model)
   const requestsPerHost = buildHostRequests([
     ...serverSamples(model),
     ...(hasPartialInput ? [] : samplesFromNginxConf(runningConfig)),
@@ -127,16 +112,44 @@ export function compareIngress(
     ...globalDifferences.map((one) => explainDirectiveDifference(one, { question: one.name }, context)),
     ...canaryDifferences(model),
   ]
-  const inputNotes = [
-    configMapNote,
-    printVersion('ingress-nginx', exactVersion ?? { ...version, number: possibleVersions.name }),
-  ]
+  const inputNotes = [configMapNote, versionNote]
   if (hasPartialInput) inputNotes.push('with -n or -l, TCP and UDP services are not compared')
   return buildComparison('requests', results, {
     limits: limitations,
     read: inputNotes,
     changes: context.versionChanges,
   })
+}
+
+/** Returns the ingress-nginx version to compare with, and the report's note on it. */
+function inferVersion(
+  input: Input,
+  runningConfig: readonly SourceNode[],
+  fileName: string,
+  specifiedVersion: string | undefined,
+): { readonly version: RunningVersion; readonly versionNote: string } {
+  const possibleVersions = inferVersionRange(runningConfig)
+  // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
+  const exactVersion = detectRunningVersions('ingress-nginx', input.objects, specifiedVersion).find(
+    (candidate) => specifiedVersion || isVersionInRange(candidate, possibleVersions),
+  )
+  // Otherwise assume the oldest possible version, so that no change since then is missed.
+  const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: fileName } }
+  const versionNote = printVersion('ingress-nginx', exactVersion ?? { ...version, number: possibleVersions.name })
+  return { version, versionNote }
+}
+
+/** The simulator cannot run Lua, so each side gets a function that imitates its controller's Lua blocks. */
+function createSimulators(
+  runningConfig: readonly SourceNode[],
+  kubewireConfig: readonly SourceNode[],
+  model: Model,
+): Simulators {
+  const runningLua = simulateIngressNginxLua(model, defaultServerPort(runningConfig, 'https'))
+  return {
+    running: createConfigSimulator(runningConfig, runningLua),
+    kubewire: createConfigSimulator(kubewireConfig, luaAssumingEndpoints(model)),
+  }
 }
 
 /**

@@ -53,7 +53,7 @@ export function comparePacket(
   // The difference may come from the assumed endpoints rather than from the rules.
   if (context.hasAssumedEndpoints) return notCompared(assumedDataCause)
   // Before kube-proxy 1.34, nftables mode dropped even in-cluster packets where `externalTrafficPolicy: Local` drops
-  // external ones. If the node drops such a packet, `attributeToVersionChanges` adds that version change to the entry as the explanation.
+  // external ones. If the node drops such a packet, that version change explains the difference.
   // The change is identified by its `symptoms` pattern, which matches the label `local drop`.
   const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
   const explainingChanges = isLocalDrop

@@ -24,7 +24,9 @@ import {
   findServicesWithAssumedData,
   type SampleResult,
 } from './comparison.ts'
-import { type ComparedRuleset, wrapIptablesRuleset, wrapNftablesTable } from './proxy-sides.ts'
+import { wrapIptablesRuleset } from './iptables-ruleset.ts'
+import { wrapNftablesTable } from './nftables-ruleset.ts'
+import type { ComparedRuleset } from './proxy-sides.ts'
 import { readSavedRules } from './read-rules.ts'
 import {
   clientsAtRangeEnds,
@@ -87,7 +89,7 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
     printVersion('kube-proxy', version),
   ]
   const results = ([4, 6] as const).flatMap((family) =>
-    compareFamily(input, settings, node, family, runningByFamily.get(family), versionChanges),
+    compareFamily({ input, settings, node, versionChanges }, family, runningByFamily.get(family)),
   )
   return buildComparison('packets', results, {
     limits: limitations,
@@ -98,24 +100,30 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   })
 }
 
+/** What the comparisons of both IP families share. */
+interface ProxyCompareContext {
+  readonly input: Input
+  /** The caller's options, with the inferred proxy mode. */
+  readonly settings: ProxyCompareOptions
+  readonly node: Node
+  readonly versionChanges: readonly VersionChange[]
+}
+
 /** Simulates the packets of one IP family, from every client to every destination. */
 function compareFamily(
-  input: Input,
-  settings: ProxyCompareOptions,
-  node: Node,
+  { input, settings, node, versionChanges }: ProxyCompareContext,
   family: IpFamily,
   running: ComparedRuleset | undefined,
-  versionChanges: readonly VersionChange[],
 ): readonly SampleResult[] {
-  const options = nftOptionsOf(input, settings, family)
-  const { ruleset, ports } = buildRuleset(input.snapshot, options)
+  const ruleOptions = nftOptionsOf(input, settings, family)
+  const { ruleset, ports } = buildRuleset(input.snapshot, ruleOptions)
   const kubewire = usesNftables(settings)
-    ? wrapNftablesTable(buildNftTable(ports, options))
+    ? wrapNftablesTable(buildNftTable(ports, ruleOptions))
     : wrapIptablesRuleset(ruleset)
   const rules: NodeRules = { running, kubewire, machine: { localAddresses: localAddresses(node) } }
   const nodeIps = nodeAddressCidrs(node).flatMap(({ address }) => (address.family === family ? address : []))
   const destinations = sampleDestinations(ports, settings.hasPartialInput ? undefined : running, nodeIps, family)
-  const clients = sampleClients(node, options, nodeIps[0])
+  const clients = sampleClients(node, ruleOptions, nodeIps[0])
   // The Services whose cluster IP or endpoints are not in the input, and were inferred.
   const servicesWithAssumedData = findServicesWithAssumedData(input)
   const localPolicyServices = servicesWithLocalPolicy(input)

@@ -88,6 +88,12 @@ const defaultFixes = {
   requests: "check that nginx.conf is current and from the usual template, and pass the controller's flags",
 } as const
 
+/** What a report says in addition to the results of its samples. */
+interface ComparisonNotes extends Pick<Comparison, 'limits' | 'read'> {
+  /** The behaviour changes since the running version, each with the objects that it affects, if those are known. */
+  readonly changes: Iterable<readonly [change: VersionChange, affectedObjects?: readonly string[]]>
+}
+
 /**
  * Counts the results and groups them by cause, the most frequent first. A sample that differs for several causes has
  * one result for each, all with the same `question`. It is counted once, but appears in each group.
@@ -95,13 +101,7 @@ const defaultFixes = {
 export function buildComparison(
   unit: Comparison['unit'],
   results: readonly SampleResult[],
-  {
-    limits,
-    read,
-    changes,
-  }: Pick<Comparison, 'limits' | 'read'> & {
-    readonly changes: Iterable<readonly [change: VersionChange, affectedObjects?: readonly string[]]>
-  },
+  { limits, read, changes }: ComparisonNotes,
 ): Comparison {
   const disagreements = results.filter((result) => result.verdict !== 'same')
   const different = disagreements.filter(({ verdict }) => verdict === 'different')

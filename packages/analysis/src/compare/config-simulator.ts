@@ -2,9 +2,9 @@
 // `kubewire ingress compare` reads both ingress-nginx's configuration and Kubewire's with this code, so that it
 // compares only what the two files say.
 //
-// `BlockLevels` are the contents of the blocks that apply to a request, outermost first: `http`, `server`, then the matched
+// `levels` are the contents of the blocks that apply to a request, outermost first: `http`, `server`, then the matched
 // locations. `effectiveDirectives(levels, name)` returns the directives of that name from the innermost level that has
-// any, as nginx inherits them. With one level, as in `[children]`, it searches only that block.
+// any, as nginx inherits them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import {
@@ -17,12 +17,26 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
-import { type AccessAnswer, type AccessPath, type AddressFilter, notFoundAnswer } from '../diff/evaluate/answer.ts'
+import { type AccessAnswer, type AccessPath, notFoundAnswer } from '../diff/evaluate/answer.ts'
 import { backendTlsGuards } from '../diff/evaluate/protections.ts'
 import { answerWithoutBackend } from '../diff/evaluate/simulated-paths.ts'
-import type { AuthRequirement } from '../engine/client.ts'
-import { type BlockLevels, type DirectiveValues, normalizedDirectivesAt } from './directives.ts'
-import { httpServersOf, isControllerLua, luaFieldValue } from './read-nginx-conf.ts'
+import {
+  addressFilterOf,
+  authRequirements,
+  certificateRequirements,
+  withoutSubjectCheck,
+} from './access-requirements.ts'
+import {
+  directivesNamed,
+  firstArgumentOf,
+  locationNamed,
+  withoutDefaultPort,
+  withoutPassword,
+} from './config-lookup.ts'
+import { isControllerLua } from './controller-lua.ts'
+import type { BlockLevels, DirectiveValues } from './directives.ts'
+import { httpServersOf } from './read-nginx-conf.ts'
+import { collectRequestDirectives } from './request-directives.ts'
 
 /** How one nginx configuration handles one request. */
 export interface ConfigSimulationResult {
@@ -36,7 +50,7 @@ export interface ConfigSimulationResult {
   readonly uncertainty: string | undefined
   /** The Ingress that the matched location belongs to. */
   readonly matchedIngress: ObjectRef | undefined
-  /** A cache key: requests with the same key have the same `directives`. */
+  /** A cache key: requests with the same key have the same result of `collectDirectives`. */
   readonly directivesCacheKey: string
   readonly collectDirectives: () => DirectiveValues
   /**
@@ -55,9 +69,9 @@ interface SnippetRule {
 /** Returns the port on which the default server listens for a scheme. Clients may reach it through a different port. */
 export function defaultServerPort(nodes: readonly SourceNode[], scheme: 'http' | 'https'): number {
   const defaultServer = httpServersOf(nodes).find(
-    ({ children }) => effectiveDirectives([children], 'server_name')[0]?.args[0] === '_',
+    ({ children }) => directivesNamed(children, 'server_name')[0]?.args[0] === '_',
   )
-  const listen = effectiveDirectives([defaultServer?.children ?? []], 'listen').find(
+  const listen = directivesNamed(defaultServer?.children ?? [], 'listen').find(
     ({ args }) => args.includes('ssl') === (scheme === 'https'),
   )
   const port = /(?:^|:)(\d+)$/.exec(listen?.args[0] ?? '')?.[1]
@@ -75,7 +89,7 @@ export function createConfigSimulator(
 ): (request: SimulatedRequest) => ConfigSimulationResult {
   // A server's check of the client certificate's subject would reject the simulated client, so disable those checks.
   const http = httpDirectives(config).map((node) => ({ ...node, children: node.children.map(withoutSubjectCheck) }))
-  const nodes = effectiveDirectives([config], 'http').map((node) => ({ ...node, children: http }))
+  const nodes = directivesNamed(config, 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: defaultServerPort(nodes, 'http'), https: defaultServerPort(nodes, 'https') }
   return (request) => {
     // Send a dummy password, so that the simulation continues past basic authentication.
@@ -108,59 +122,6 @@ export function createConfigSimulator(
       snippetRules: snippetRules(levels),
     }
   }
-}
-
-/**
- * A pseudo-directive that replaces the `if` which checks the subject of a client certificate. The simulator ignores it,
- * so the request continues, and `certificateRequirements` reports it as a requirement.
- */
-const subjectCheckDirective = 'certificate_name'
-
-function withoutSubjectCheck(node: SourceNode): SourceNode {
-  const [variable, operator, pattern = ''] = node.args
-  const isCheck = node.name === 'if' && variable === '$ssl_client_s_dn' && operator === '!~'
-  return isCheck ? { ...node, name: subjectCheckDirective, args: [pattern], children: [] } : node
-}
-
-/** nginx uses only the `allow` and `deny` directives of the innermost block that has any. */
-function addressFilterOf(levels: BlockLevels): AddressFilter {
-  const hasAccessRules = (level: readonly SourceNode[]): boolean =>
-    ['allow', 'deny'].some((name) => effectiveDirectives([level], name).length > 0)
-  const innermost = levels.findLast(hasAccessRules) ?? []
-  const ranges = (name: string): readonly string[] =>
-    effectiveDirectives([innermost], name).flatMap(({ args }) => args.filter((range) => range !== 'all'))
-  return { allowed: ranges('allow'), denied: ranges('deny') }
-}
-
-/** Returns the directives that affect this request and its auth and mirror subrequests. */
-function collectRequestDirectives({ outcome, variables }: Trace, levels: BlockLevels): DirectiveValues {
-  const all = [...normalizedDirectivesAt(levels)]
-  // If nginx answers the request itself, only the listener, TLS and response header directives matter.
-  if (outcome.kind !== 'proxy') return new Map(all.filter(([name]) => /^(?:listen|ssl_|more_set_headers)/.test(name)))
-  // Drop the directives of the upstream modules that do not handle this request. `by` is a directive like `grpc_pass`.
-  const unusedPrefixes = ['proxy_', 'grpc_', 'fastcgi_'].filter((prefix) => !outcome.by.startsWith(prefix))
-  const directives = new Map(all.filter(([name]) => !unusedPrefixes.some((prefix) => name.startsWith(prefix))))
-  for (const [name, value] of authSubrequestDirectives(levels, variables))
-    directives.set(`auth_request: ${name}`, value)
-  const mirror = firstArgumentOf(levels, 'mirror')
-  if (mirror !== undefined) directives.set('mirror', subrequestUrl(levels, mirror))
-  // Before 1.12, ingress-nginx passes `global-rate-limit` as an argument of its Lua call. 0 means no limit.
-  const limit = luaFieldValue(effectiveDirectives(levels, 'rewrite_by_lua_block')[0]?.code, 'limit') ?? '0'
-  if (limit !== '0') directives.set('global-rate-limit', limit)
-  return directives
-}
-
-/** Returns the directives that set the headers, method and caching of the request's auth subrequest. */
-function authSubrequestDirectives(levels: BlockLevels, variables: Trace['variables']): readonly [string, string][] {
-  // With `auth-keepalive`, Lua code sends the auth subrequest to `$auth_path`, in place of `auth_request`.
-  const location = locationNamed(levels, firstArgumentOf(levels, 'auth_request') ?? variables['auth_path'])
-  return [...normalizedDirectivesAt([location])].filter(([name]) =>
-    /^proxy_(?:set_header|method|cache_valid)/.test(name),
-  )
-}
-
-function firstArgumentOf(levels: BlockLevels, name: string): string | undefined {
-  return effectiveDirectives(levels, name)[0]?.args[0]
 }
 
 /**
@@ -202,82 +163,7 @@ function buildAccessAnswer(request: SimulatedRequest, trace: Trace, levels: Bloc
 function signInUrl(levels: BlockLevels): string | undefined {
   const errorPage = effectiveDirectives(levels, 'error_page').find(({ args }) => args[0] === '401')
   const location = locationNamed(levels, errorPage?.args.at(-1))
-  return withoutPassword(effectiveDirectives([location], 'return')[0]?.args[1])
-}
-
-/**
- * Returns the directives of the location with this path or `@name` in the matched `server`, or none if it does not
- * exist.
- */
-function locationNamed(levels: BlockLevels, name: string | undefined): readonly SourceNode[] {
-  if (!name) return []
-  const [_http, server = []] = levels
-  return effectiveDirectives([server], 'location').find(({ args }) => args.at(-1) === name)?.children ?? []
-}
-
-function withoutPassword(url: string | undefined): string | undefined {
-  return url?.replace(/(?<=:\/\/)[^/]*@/, '…@')
-}
-
-function certificateRequirements({ scheme }: SimulatedRequest, levels: BlockLevels): readonly AuthRequirement[] {
-  const name = firstArgumentOf(levels, subjectCheckDirective)
-  if (name !== undefined) return [{ kind: 'client certificate', accepts: [name] }]
-  const isRequired = scheme === 'https' && firstArgumentOf(levels, 'ssl_verify_client') === 'on'
-  return isRequired ? [{ kind: 'client certificate', accepts: ['a certificate'] }] : []
-}
-
-/** Returns the password and external authentication checks that the request had to pass. */
-function authRequirements(
-  { steps, variables }: Trace,
-  levels: BlockLevels,
-  satisfiesAny: boolean,
-): readonly AuthRequirement[] {
-  const accessSteps = steps.filter(({ phase }) => phase === 'access')
-  // With `satisfy any`, a client whose address is allowed needs no authentication.
-  if (satisfiesAny && accessSteps.some(({ node }) => node?.name === 'allow')) return []
-  const accessDirective = (...names: readonly string[]) =>
-    accessSteps.find(({ node }) => names.includes(node?.name ?? ''))?.node
-  const needsPassword =
-    accessDirective('auth_basic') !== undefined || (firstArgumentOf(levels, 'auth_digest') ?? 'off') !== 'off'
-  const requirements: AuthRequirement[] = []
-  if (needsPassword) requirements.push({ kind: 'basic authentication', accepts: ['a password'] })
-  const subrequest = accessDirective('auth_request', 'access_by_lua_block')
-  if (subrequest !== undefined) {
-    const path = subrequest.name === 'auth_request' ? subrequest.args[0] : variables['auth_path']
-    requirements.push({ kind: 'external authentication', accepts: [subrequestUrl(levels, path)] })
-  }
-  return requirements
-}
-
-/**
- * Returns the URL that the auth or mirror location at `path` calls. With `auth-keepalive`, the URL names an `upstream`
- * block, which is resolved back to the host.
- */
-function subrequestUrl(levels: BlockLevels, path: string | undefined): string {
-  const location = locationNamed(levels, path)
-  const target = effectiveDirectives([location], 'set').findLast(({ args }) =>
-    /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''),
-  )
-  const url = withoutPassword(target?.args[1] ?? firstArgumentOf([location], 'proxy_pass')) ?? path ?? ''
-  return withoutDefaultPort(url.replace(/(?<=:\/\/)[^/?]+/, (host) => resolveUpstreamHost(levels, location, host)))
-}
-
-/** Resolves the name of an `upstream` block in a subrequest's location to the real host. Other hosts are kept. */
-function resolveUpstreamHost([http = []]: BlockLevels, location: readonly SourceNode[], host: string): string {
-  // Kubewire names the real host in `$auth_upstream`. ingress-nginx names it in the `upstream` block.
-  const assignment = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')
-  const upstream = effectiveDirectives([http], 'upstream').find(({ args }) => args[0] === host)
-  return (
-    assignment?.args[1]?.replace('external-auth:', '') ?? firstArgumentOf([upstream?.children ?? []], 'server') ?? host
-  )
-}
-
-/**
- * Removes the scheme's default port from a URL. Also removes an empty port, which results when nginx takes the port
- * from the PROXY protocol.
- */
-function withoutDefaultPort(url: string): string {
-  return url.replace(/^(http:\/\/[^/]+):(?:80)?(?=[/?]|$)|^(https:\/\/[^/]+):(?:443)?(?=[/?]|$)/, '$1$2')
+  return withoutPassword(directivesNamed(location, 'return')[0]?.args[1])
 }
 
 /** Matches the `if` conditions that come from the ingress-nginx template rather than from a snippet. */

@@ -1,12 +1,13 @@
 // The checks of `ingress compare` that do not belong to one host: TCP and UDP ports, `map` and `geo` blocks, and the
-// settings that older ingress-nginx versions embed in Lua. `running` is the parsed nginx.conf of the running
+// settings that older ingress-nginx versions embed in Lua. `runningConfig` is the parsed nginx.conf of the running
 // ingress-nginx, and `kubewireConfig` is the one that Kubewire generates from the same objects.
 
 import type { Model, SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../input/find-controller.ts'
-import { type DirectiveDifference, differingDirectives, normalizedDirectivesAt, printNode } from './directives.ts'
-import { luaFieldValue } from './read-nginx-conf.ts'
+import { luaFieldValue } from './controller-lua.ts'
+import { type DirectiveDifference, differingDirectives } from './directive-differences.ts'
+import { normalizedDirectivesAt, printNode } from './directives.ts'
 
 type Config = readonly SourceNode[]
 
@@ -19,12 +20,12 @@ const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as 
  * argument, which holds the controller's ConfigMap settings and flags (`options`).
  */
 export function luaSettingDifferences(
-  running: Config,
+  runningConfig: Config,
   { translation, options }: InferredController,
 ): readonly DirectiveDifference[] {
   const { settings } = translation.value
   // Parsing nginx.conf has removed all whitespace from the Lua code, so the patterns below contain none.
-  const code = effectiveDirectives([httpDirectives(running)], 'init_by_lua_block')[0]?.code ?? ''
+  const code = effectiveDirectives([httpDirectives(runningConfig)], 'init_by_lua_block')[0]?.code ?? ''
   if (!code.includes('set_config(')) return []
   // The Lua names use underscores, such as `hsts_max_age` for the ConfigMap key `hsts-max-age`.
   const settingValues = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({

@@ -6,7 +6,9 @@ import { groupBy, type IpFamily, printProblem } from '@kubewire/kube-model'
 import { InputError } from '../errors.ts'
 import { readInstalledRules } from '../input/installed-rules.ts'
 import type { DumpFile } from './comparison.ts'
-import { type ComparedRuleset, wrapIptablesRuleset, wrapNftablesTable } from './proxy-sides.ts'
+import { wrapIptablesRuleset } from './iptables-ruleset.ts'
+import { wrapNftablesTable } from './nftables-ruleset.ts'
+import type { ComparedRuleset } from './proxy-sides.ts'
 
 /**
  * Returns kube-proxy's rules for each IP family that has any. Accepts the output of `nft list ruleset`, or the
@@ -22,7 +24,6 @@ export function readSavedRules(rules: DumpFile): ReadonlyMap<IpFamily, ComparedR
   )
 }
 
-/** The rules of each IP family. A `ComparedRuleset` is one of the two rulesets that `proxy compare` compares. */
 type RulesetsByFamily = readonly (readonly [IpFamily, ComparedRuleset])[]
 
 function readNftablesRulesets({ text, fileName }: DumpFile): RulesetsByFamily {

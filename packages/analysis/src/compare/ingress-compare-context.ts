@@ -1,0 +1,39 @@
+// What `kubewire ingress compare` knows about the objects and the running ingress-nginx when it explains a difference.
+// Used by ingress-causes.ts, directive-causes.ts and canary-differences.ts.
+
+import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import type { InferredController } from '../input/find-controller.ts'
+import type { Input } from '../input/input.ts'
+import type { VersionChange } from '../versions/version-changes.ts'
+
+/** Kubewire's view of the input. Its `translation` has the model built from the objects, and their problems. */
+export interface IngressCompareContext extends InferredController {
+  readonly input: Input
+  /** The changes since the running ingress-nginx version, each with the Ingresses that it affects. */
+  readonly versionChanges: ReadonlyMap<VersionChange, readonly string[]>
+}
+
+// Links to the manual's lists of intended differences.
+export const stricterLink = 'docs/compat/ingress-nginx.md#stricter'
+export const improvementsLink = 'docs/compat/ingress-nginx.md#improvements'
+
+export function isCanary(ingress: ObjectRef | undefined, { snapshot, translation }: InferredController): boolean {
+  const annotations = ingress && snapshot.ingresses.get(ingress.name, ingress.namespace)?.metadata?.annotations
+  return annotations?.[`${translation.value.options.annotationsPrefix}/canary`] === 'true'
+}
+
+/**
+ * Returns the changes since the running ingress-nginx version that affect this Ingress. A change's `setting` is the key
+ * and value that keep the old behaviour. `strict-validate-path-type` is omitted, because it affects only the admission
+ * webhook and no response.
+ */
+export function changesAffecting(
+  ingress: ObjectRef | undefined,
+  versionChanges: IngressCompareContext['versionChanges'],
+): readonly VersionChange[] {
+  if (ingress === undefined) return []
+  return [...versionChanges]
+    .filter(([, affected]) => affected.includes(printRef(ingress)))
+    .map(([change]) => change)
+    .filter(({ setting }) => setting?.[0] !== 'strict-validate-path-type')
+}
