@@ -16,21 +16,6 @@ export function regexLiteralPrefix(pattern: string): string {
 }
 
 /**
- * Returns the lower-case text that every match ends with, for a pattern that ends in `$`: `.*\.example\.org$` gives
- * `.example.org`. Returns the empty string if no suffix is certain.
- */
-export function regexLiteralSuffix(pattern: string): string {
-  if (hasTopLevelAlternation(pattern) || mayHideAlternation.test(pattern)) return ''
-  const [, backslash, suffix = ''] = literalsBeforeEnd.exec(pattern.slice(-maxSearchedLength)) ?? []
-  // The suffix may begin inside an escape: in `\d\.org$`, the `d` is not a literal. That is possible if a backslash
-  // precedes the suffix, or if the pattern was cut for the search. The suffix then counts only from its first `\.` or
-  // `\-`, here `.org`.
-  const mayStartInEscape = backslash !== '' || pattern.length > maxSearchedLength
-  const certainSuffix = mayStartInEscape ? suffix.replace(/^[\w-]*/, '') : suffix
-  return certainSuffix.replaceAll('\\', '').toLowerCase()
-}
-
-/**
  * Matches PCRE syntax in which `hasTopLevelAlternation` could miss a `|`: inline options, comments, verbs such as
  * `(*ACCEPT)`, `\Q` quoting and unusual character classes.
  */
@@ -44,6 +29,21 @@ const literalsBeforeEnd = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/
 
 /** Only this many characters at the end of a pattern are searched, to bound the work. */
 const maxSearchedLength = 256
+
+/**
+ * Returns the lower-case text that every match ends with, for a pattern that ends in `$`: `.*\.example\.org$` gives
+ * `.example.org`. Returns the empty string if no suffix is certain.
+ */
+export function regexLiteralSuffix(pattern: string): string {
+  if (hasTopLevelAlternation(pattern) || mayHideAlternation.test(pattern)) return ''
+  const [, backslash, suffix = ''] = literalsBeforeEnd.exec(pattern.slice(-maxSearchedLength)) ?? []
+  // The suffix may begin inside an escape: in `\d\.org$`, the `d` is not a literal. That is possible if a backslash
+  // precedes the suffix, or if the pattern was cut for the search. The suffix then counts only from its first `\.` or
+  // `\-`, here `.org`.
+  const mayStartInEscape = backslash !== '' || pattern.length > maxSearchedLength
+  const certainSuffix = mayStartInEscape ? suffix.replace(/^[\w-]*/, '') : suffix
+  return certainSuffix.replaceAll('\\', '').toLowerCase()
+}
 
 /** Reports whether the pattern has an unescaped `|` outside all groups and character classes. */
 function hasTopLevelAlternation(pattern: string): boolean {

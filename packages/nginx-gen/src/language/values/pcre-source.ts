@@ -49,66 +49,96 @@ const escapes: { readonly [text: string]: string } = {
 const tokenPattern =
   /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]{0,40}\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\(\?(?:[imsxJU-]+[):]|P<|>|'\w+'|#[^)]*\))|[*+?}]\+/gs
 
+/** What the rewriting functions below find out about the whole pattern. Each of them may update it. */
+interface Findings {
+  /** The JavaScript flags that replace inline flags such as `(?i)`. */
+  flags: string
+  isExact: boolean
+  isValid: boolean
+}
+
 /**
  * Translates a PCRE2 pattern. Returns `undefined` for known syntax that JavaScript would accept, but that PCRE2 rejects
  * or that has no translation, such as `\g` and `\p{Greek}`.
  */
 export function translatePcre(pattern: string): TranslatedPcre | undefined {
-  let flags = ''
-  let isExact = true
-  let isValid = true
-  // Returns a substitute with valid syntax for a feature that JavaScript lacks, and marks the result as inexact.
-  const approximate = (text: string): string => {
-    isExact = false
-    return text
-  }
-  const rewriteEscape = (text: string): string => {
-    if (text.startsWith('\\Q')) return text.slice(2).replace(/\\E$/, '').replaceAll(/\W/g, '\\$&')
-    // Reject `\C`, `\g`, the other listed letters (which are not PCRE2 escapes), and Unicode properties other than
-    // general categories such as `\p{Lu}`.
-    if (/^\\[FIJLMOTUYijlmquyCg]|^\\[pP]\{(?!\^?[CLMNPSZ][a-z]?\})/.test(text)) isValid = false
-    const isPcreOnly = /^\\(?:[pPKRXGvVE]|x\{)/.test(text)
-    return isPcreOnly ? approximate('.') : (escapes[text] ?? text)
-  }
-  const rewriteClass = (text: string): string => {
-    // PCRE2 rejects a POSIX name outside a class (`[:alpha:]`), a collating element (`[[.a.]]` or `[[=a=]]`), and the
-    // unterminated classes `[]` and `[^]`.
-    if (/^\[([:.=]).*\1\]$|\[([.=])[^\]]*\2\]|^\[\^?\]$/s.test(text)) isValid = false
-    return (
-      text
-        // PCRE2 takes a `]` at the start of a class literally, but JavaScript needs it escaped.
-        .replace(/^(\[\^?)\]/, '$1\\]')
-        // Expand POSIX names such as `[:digit:]`. Escapes are kept, but some mean something else in JavaScript.
-        .replaceAll(/\\.|\[:(\^?)([a-z]+):\]/gs, (part, negation?: string, name?: string) => {
-          if (name === undefined) return /[pPhHvVQEea]/.test(part) ? approximate(part) : part
-          const members = posixClasses.get(name)
-          if (members === undefined) isValid = false
-          return negation === '' ? (members ?? '') : complementOf(members ?? '')
-        })
-    )
-  }
-  const rewriteGroup = (text: string, offset: number): string => {
-    if (text === '(?P<') return '(?<'
-    if (text.startsWith("(?'")) return `(?<${text.slice(3, -1)}>`
-    if (text.startsWith('(?#')) return ''
-    // An atomic group, or a group with its own flags.
-    if (!text.endsWith(')')) return approximate('(?:')
-    // An inline flag such as `(?i)` applies from its position onwards, but JavaScript's flags apply to the whole
-    // pattern. So only `i`, `m` and `s` translate exactly, and only if nothing but `^`, `/` or other flags precedes
-    // them. A leading `^` or `/` is accepted because path patterns begin that way, and `/` has no case.
-    const isSupportedFlag = /^\(\?[ims]+\)$/.test(text)
-    const isAtStart = /^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, offset))
-    if (!isSupportedFlag || !isAtStart) return approximate('')
-    flags += text.slice(2, -1)
-    return ''
-  }
-  const source = pattern.replaceAll(tokenPattern, (text, offset: number) => {
-    if (text[0] === '\\') return rewriteEscape(text)
-    if (text[0] === '[') return rewriteClass(text)
-    // A token that does not start with `(` is a possessive quantifier, such as `*+`, which loses its `+`.
-    return text[0] === '(' ? rewriteGroup(text, offset) : approximate(text.slice(0, -1))
+  const findings: Findings = { flags: '', isExact: true, isValid: true }
+  const source = pattern.replaceAll(tokenPattern, (token, offset: number) => {
+    if (token[0] === '\\') return rewriteEscape(token, findings)
+    if (token[0] === '[') return rewriteClass(token, findings)
+    if (token[0] === '(') return rewriteGroup(token, pattern.slice(0, offset), findings)
+    // A possessive quantifier, such as `*+`, loses its `+`.
+    return approximate(token.slice(0, -1), findings)
   })
+  const { flags, isExact, isValid } = findings
   return isValid ? { source, flags, isExact } : undefined
+}
+
+/** Marks the result as inexact, and returns `substitute`: valid syntax in place of a feature that JavaScript lacks. */
+function approximate(substitute: string, findings: Findings): string {
+  findings.isExact = false
+  return substitute
+}
+
+/**
+ * Matches `\C`, `\g`, the other listed letters (which are not PCRE2 escapes), and Unicode properties other than general
+ * categories such as `\p{Lu}`.
+ */
+const rejectedEscape = /^\\[FIJLMOTUYijlmquyCg]|^\\[pP]\{(?!\^?[CLMNPSZ][a-z]?\})/
+
+/** Matches the escapes that JavaScript lacks or reads differently, such as `\K`, `\p{Lu}` and `\x{41}`. */
+const pcreOnlyEscape = /^\\(?:[pPKRXGvVE]|x\{)/
+
+/** Rewrites an escape outside a character class, or text that is quoted with `\Q…\E`. */
+function rewriteEscape(token: string, findings: Findings): string {
+  if (token.startsWith('\\Q')) {
+    const quotedText = token.slice(2).replace(/\\E$/, '')
+    return quotedText.replaceAll(/\W/g, '\\$&')
+  }
+  if (rejectedEscape.test(token)) findings.isValid = false
+  return pcreOnlyEscape.test(token) ? approximate('.', findings) : (escapes[token] ?? token)
+}
+
+/**
+ * Matches the classes that PCRE2 rejects: a POSIX name outside a class (`[:alpha:]`), a collating element (`[[.a.]]` or
+ * `[[=a=]]`), and the unterminated classes `[]` and `[^]`.
+ */
+const rejectedClass = /^\[([:.=]).*\1\]$|\[([.=])[^\]]*\2\]|^\[\^?\]$/s
+
+/** Matches an escape, or a POSIX name such as `[:digit:]` or `[:^digit:]`. Captures the `^` and the name. */
+const escapeOrPosixName = /\\.|\[:(\^?)([a-z]+):\]/gs
+
+/** Matches the letters of the escapes that mean something else inside a JavaScript character class. */
+const pcreOnlyLetterInClass = /[pPhHvVQEea]/
+
+/** Rewrites a character class, and expands the POSIX names in it: `[[:digit:]_]` gives `[0-9_]`. */
+function rewriteClass(token: string, findings: Findings): string {
+  if (rejectedClass.test(token)) findings.isValid = false
+  // PCRE2 takes a `]` at the start of a class literally, but JavaScript needs it escaped.
+  const withEscapedBracket = token.replace(/^(\[\^?)\]/, '$1\\]')
+  return withEscapedBracket.replaceAll(escapeOrPosixName, (part, negation?: string, name?: string) => {
+    if (name === undefined) return pcreOnlyLetterInClass.test(part) ? approximate(part, findings) : part
+    const members = posixClasses.get(name)
+    if (members === undefined) findings.isValid = false
+    return negation === '' ? (members ?? '') : complementOf(members ?? '')
+  })
+}
+
+/** Rewrites a token that starts with `(?`. `textBefore` is the part of the pattern that precedes the token. */
+function rewriteGroup(token: string, textBefore: string, findings: Findings): string {
+  if (token === '(?P<') return '(?<'
+  if (token.startsWith("(?'")) return `(?<${token.slice(3, -1)}>`
+  if (token.startsWith('(?#')) return ''
+  // An atomic group, or a group with its own flags.
+  if (!token.endsWith(')')) return approximate('(?:', findings)
+  // An inline flag such as `(?i)` applies from its position onwards, but JavaScript's flags apply to the whole
+  // pattern. So only `i`, `m` and `s` translate exactly, and only if nothing but `^`, `/` or other flags precedes
+  // them. A leading `^` or `/` is accepted because path patterns begin that way, and `/` has no case.
+  const isSupportedFlag = /^\(\?[ims]+\)$/.test(token)
+  const isAtStart = /^(?:[\^/]|\(\?[ims]+\))*$/.test(textBefore)
+  if (!isSupportedFlag || !isAtStart) return approximate('', findings)
+  findings.flags += token.slice(2, -1)
+  return ''
 }
 
 /** Returns the contents of a character class that matches everything except `members`, which must be ASCII. */

@@ -1,54 +1,18 @@
 // The parsers for the values of annotations and ConfigMap keys, used by their definitions in read/. Each parser
 // validates the same text that is used afterwards, so a space is validated like any other character. ingress-nginx
 // differs: it removes spaces before validating, but then uses the value with them.
+//
+// A parser's `parse` returns `undefined` for an invalid text, and its `expected` describes valid ones for the error
+// message. Its `unvalidated` variant, if it has one, is a more lenient parser that applies to ConfigMap keys, and to
+// annotations with `--enable-annotation-validation=false`.
 // Source: ingress-nginx 1.15 internal/ingress/annotations/parser/validators.go, the character classes.
 
 import { parseCidr, parseIp } from '@kubewire/kube-model'
 import { lexStatement } from '../syntax/lex.ts'
 import { isValidPcre } from './compiles.ts'
+import { controlCharacters, type ValueParser } from './value-parser.ts'
 
-/**
- * Parses and validates one kind of value. Unless `multiline` is set, `parse` receives trimmed text without control
- * characters.
- */
-export interface ValueParser<T> {
-  /** A description of valid values, which completes "expected …" in a problem's message. */
-  readonly expected: string
-  readonly multiline?: boolean
-  /** Returns the parsed value, or `undefined` if the text is invalid. */
-  readonly parse: (text: string) => T | undefined
-  /**
-   * A more lenient parser that replaces this one for ConfigMap keys, and with `--enable-annotation-validation=false`.
-   */
-  readonly unvalidated?: ValueParser<T>
-  /** Whether line breaks and tabs count as spaces, as between list items. Without validation, they always do. */
-  readonly foldsLines?: boolean
-}
-
-/**
- * Parses the text of an annotation or a ConfigMap key. Returns `undefined` if it is invalid. If `validates` is false, a
- * single-line parser's `unvalidated` variant is used, if it has one.
- */
-export function parseValue<T>(parser: ValueParser<T>, text: string, validates: boolean): T | undefined {
-  if (parser.multiline) return parser.parse(text)
-  const activeParser = validates ? parser : (parser.unvalidated ?? parser)
-  const foldsLines = activeParser.foldsLines || !validates
-  const line = (foldsLines ? joinLines(text) : text).trim()
-  return controlCharacters.test(line) ? undefined : activeParser.parse(line)
-}
-
-function joinLines(text: string): string {
-  return text
-    .split(/[\t\r\n]+/)
-    .map((part) => part.trim())
-    .join(' ')
-}
-
-/**
- * The characters that no single-line value may contain: C0 and C1 controls, DEL, and the Unicode line and paragraph
- * separators.
- */
-export const controlCharacters: RegExp = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/
+export { controlCharacters, parseValue, type ValueParser } from './value-parser.ts' // MOVED
 
 /** nginx rejects an argument that exceeds its 4 KiB buffer, so values are limited to well below that. */
 const maxValueLength = 3000
@@ -72,8 +36,8 @@ export const anyLine: ValueParser<string> = textMatching(/^/, 'text on one line'
  * directive or open a block, or has a control character in an argument.
  */
 export function parseNginxArguments(text: string): readonly string[] | undefined {
-  // A `simple` statement ends with `;` rather than opening a block.
-  // `nextOffset` is the offset after the statement. It is past `text` only if the appended `;` is what ended the statement.
+  // A `simple` statement ends with `;` rather than opening a block. `nextOffset` is past the end of `text` only if the
+  // appended `;` is what ended the statement.
   const { kind, tokens, nextOffset } = lexStatement(`${text};`, 0)
   const isOneStatement = kind === 'simple' && nextOffset > text.length
   if (!isOneStatement || text.length > maxValueLength) return undefined
