@@ -80,7 +80,7 @@ describe('a watched Corefile', () => {
 })
 
 it.each([true, false])(
-  'a changed extension is reported only by the first worker (isFirst: %s), and a missing one by none',
+  'a changed extension is reported only by the first worker (isFirstWorker: %s), and a missing one by none',
   (isFirstWorker) => {
     const [conf, extensionPath] = [{ text: block('reload 2s 0'), fileName: 'Corefile' }, join(directory, 'own.mjs')]
     const [workerGroup, changed] = [{ isFirstWorker, requestReload: vi.fn() }, vi.fn()]

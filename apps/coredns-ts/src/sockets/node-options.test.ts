@@ -105,7 +105,7 @@ it.each([
 it.each([
   [19, 53],
   [20, 'EADDRINUSE'],
-])('when the first %i ports are in use for UDP, freePort gives %s', async (count, expected) => {
+])('when the first %i ports are in use for UDP, findFreePort gives %s', async (count, expected) => {
   stub(net, 'createServer')
   stub(dgram, 'createSocket', new Array(count).fill(new Error('EADDRINUSE')))
   expect(await findFreePort().catch(({ message }) => message)).toBe(expected)

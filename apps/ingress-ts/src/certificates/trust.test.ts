@@ -24,7 +24,7 @@ it.each([
   expect(caBundleFor(data, host, nowMs)).toBe(bundle)
 })
 
-it('checkPair throws if the key does not match the certificate', () => {
+it('checkKeyMatchesCertificate throws if the key does not match the certificate', () => {
   expect(() => checkKeyMatchesCertificate(pair)).not.toThrow()
   expect(() => checkKeyMatchesCertificate({ ...pair, key: other.key })).toThrow('does not match')
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseNameservers } from './resolvers.ts'
 
-describe('resolversOf', () => {
+describe('parseNameservers', () => {
   it.each([
     [
       'returns the name servers in order, without duplicates',

@@ -115,7 +115,7 @@ describe('request metrics', () => {
       true,
     ],
     [
-      'label status 404 as 4xx with statusClasses',
+      'label status 404 as 4xx with reportsStatusClasses',
       { reportsStatusClasses: true },
       row('tea.example.org', '404'),
       /status="4xx"/,

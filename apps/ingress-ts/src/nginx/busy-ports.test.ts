@@ -5,7 +5,7 @@ import { createServer, Server } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createBusyPorts, parseListenDirectives } from './busy-ports.ts'
 
-it('listensOf returns the IP listeners of a configuration, without Unix sockets and comments', () => {
+it('parseListenDirectives returns the IP listeners of a configuration, without Unix sockets and comments', () => {
   const text =
     '  listen 80;\nlisten [::]:53 udp reuseport;\nlisten "192.0.2.1:443" ssl;\nlisten unix:/a:1;\n# listen 81;'
   expect(parseListenDirectives(text).map(({ host, protocolAndPort }) => `${host} ${protocolAndPort}`)).toEqual([

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { cpusFromAffinityMask, cpusFromCgroupQuota } from './granted-cpus.ts'
 
-describe('grantedCpus', () => {
+describe('cpusFromCgroupQuota', () => {
   it.each([
     ['rounds a quota of 1.5 CPUs up to 2', '150000 100000\n', 2],
     ['rounds a quota of 0.2 CPUs up to 1', '20000 100000\n', 1],
@@ -14,6 +14,6 @@ describe('grantedCpus', () => {
   })
 })
 
-it('allowedCpus counts 5 CPUs in the list 0-3,7', () => {
+it('cpusFromAffinityMask counts 5 CPUs in the list 0-3,7', () => {
   expect(cpusFromAffinityMask('Cpus_allowed:\t8f\nCpus_allowed_list:\t0-3,7\n')).toBe(5)
 })

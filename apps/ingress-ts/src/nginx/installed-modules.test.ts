@@ -7,7 +7,7 @@ const none = { brotli: false, modsecurity: undefined, geoip2: undefined }
 const city = '/etc/ingress-controller/geoip/GeoLite2-City.mmdb'
 const asn = '/etc/ingress-controller/geoip/GeoLite2-ASN.mmdb'
 
-describe('installedModules', () => {
+describe('detectInstalledModules', () => {
   const rows: readonly (readonly [string, readonly string[], ReturnType<typeof detectInstalledModules>])[] = [
     ['finds nothing if no module file exists', [], { brotli: false, modsecurity: undefined, geoip2: undefined }],
     [

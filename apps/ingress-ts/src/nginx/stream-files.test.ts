@@ -17,7 +17,7 @@ it('removes the table of a port at once, and that of a backend one change later'
   expect(after('b', 'tcp-1')).toEqual(['b', 'tcp-1'])
 })
 
-it('rewrites every table after forgetTables, and removes stale sockets', () => {
+it('rewrites every table after invalidateTableCache, and removes stale sockets', () => {
   const dir = mkdtempSync(join(tmpdir(), 'stream-files-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const [files, tables] = [createStreamFiles(dir), new Map([['a', 'row\n']])]

@@ -63,7 +63,7 @@ it('still responds to a worker while others are silent or send invalid requests'
   expect([JSON.parse(await ask({ pid: 1 })).refusals, log.error.mock.calls.length]).toEqual([[], 2])
 })
 
-it('takeCrashedWorkers returns an exited worker with a leftover file only once', () => {
+it('collectCrashedWorkers returns an exited worker with a leftover file only once', () => {
   const directory = createDirectory()
   const ended = 2 ** 22 + 1
   for (const name of [process.pid, ended]) writeFileSync(join(directory, String(name)), '')
@@ -72,7 +72,7 @@ it('takeCrashedWorkers returns an exited worker with a leftover file only once',
   expect([reauthorizesSessions(directory, process.pid), reauthorizesSessions(directory, 1)]).toEqual([true, false])
 })
 
-it('takeCrashedWorkers finds a crashed worker on the next call after EMFILE', () => {
+it('collectCrashedWorkers finds a crashed worker on the next call after EMFILE', () => {
   const directory = createDirectory()
   writeFileSync(join(directory, '4194305'), '')
   vi.mocked(readdirSync).mockImplementationOnce(() => {

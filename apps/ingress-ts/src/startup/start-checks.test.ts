@@ -131,7 +131,7 @@ describe('checkCluster', () => {
   })
 })
 
-describe('zoneOfPod', () => {
+describe('fetchPodZone', () => {
   const pod = { name: 'edge-0', namespace: 'edge' }
   it('returns the zone label of the Node that runs the Pod', async () => {
     const cluster = clusterOf({

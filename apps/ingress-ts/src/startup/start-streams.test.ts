@@ -27,7 +27,7 @@ it.each([
   ],
   ['writes the stream tables if the HTTP nginx does not respond', () => new Promise(() => {}), 'accepted', ['hosts']],
   ['writes no stream tables if the HTTP nginx reports another owner', async () => false, 'Warning', []],
-])('startStreams %s', async (_, isOwner, expected, tables) => {
+])('createStreamRuntime %s', async (_, isOwner, expected, tables) => {
   const runDir = createDirectory()
   const sleep = vi
     .spyOn(timersPromises, 'setTimeout')

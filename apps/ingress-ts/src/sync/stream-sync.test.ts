@@ -110,7 +110,7 @@ it('neither writes tables nor restarts nginx after another controller has taken 
   expect(world.calls).toEqual(['write 1', 'load a'])
 })
 
-it('freePortsFor waits only for a port on which the TCP/UDP nginx still listens', async () => {
+it('waitForPortsReleased waits only for a port on which the TCP/UDP nginx still listens', async () => {
   const { sync, want } = start()
   await want('listen 9000;\nlisten 80 udp reuseport;')
   await want('b')

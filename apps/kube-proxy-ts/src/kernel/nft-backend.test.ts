@@ -93,7 +93,7 @@ describe('the nftables backend', () => {
     expect(replaced).toEqual([true, false, false])
   })
 
-  it('flushes an unused chain and deletes it a second later, without deletesChainsAtOnce', async () => {
+  it('flushes an unused chain and deletes it a second later, without canDeleteChainsImmediately', async () => {
     start(false)
     await apply(true, web, slice('10.244.1.5'))
     nft.take()

@@ -24,7 +24,7 @@ it.each([
   [{ nftVersion: '1.0.0' }, /1.0.1 or later/],
   [{ nftVersion: '1.0.5', layout: 'flat' }, /1.0.6 or later/],
   [{ nftVersion: '1.0.6', layout: 'flat' }, true],
-])('nftablesSupport with %j gives this deletesChainsAtOnce or error: %s', (facts, expected) => {
+])('checkNftablesVersions with %j gives this canDeleteChainsImmediately or error: %s', (facts, expected) => {
   const decide = () =>
     checkNftablesVersions({ nftVersion: '1.0.1', kernelVersion: '6.2.0', ...facts }).canDeleteChainsImmediately
   if (expected instanceof RegExp) expect(decide).toThrow(expected)

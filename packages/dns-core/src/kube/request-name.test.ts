@@ -18,7 +18,7 @@ const show = (request: ParsedQueryName): string => {
   }
 }
 
-describe('parseRequestName', () => {
+describe('parseQueryName', () => {
   it.each([
     ['', 'apex', 'the zone itself'],
     ['svc.', 'apex', 'the svc subdomain'],

@@ -14,7 +14,7 @@ const settings = (values: Readonly<Record<string, FieldValue>>, cpus: number) =>
   buildConntrackSysctls(withDefaults(new Map(Object.entries(values))).conntrack, cpus)
 const timeouts = { nf_conntrack_tcp_timeout_established: 86_400, nf_conntrack_tcp_timeout_close_wait: 3600 }
 
-describe('conntrackSettings', () => {
+describe('buildConntrackSysctls', () => {
   it.each([
     ['scales nf_conntrack_max with 8 CPUs', {}, 8, { nf_conntrack_max: 262_144, ...timeouts }],
     ['raises nf_conntrack_max to the default minimum with 2 CPUs', {}, 2, { nf_conntrack_max: 131_072, ...timeouts }],

@@ -2,7 +2,7 @@ import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { printListedRanges } from './list-ranges.ts'
 
-describe('listRanges', () => {
+describe('printListedRanges', () => {
   it.each([
     ['prints a single prefix without braces', ['203.0.113.0/24'], '203.0.113.0/24'],
     ['prints a /32 as an address without braces', ['10.0.0.1/32'], '10.0.0.1'],

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { base32Hash } from './hash.ts'
 
-describe('hashName', () => {
+describe('base32Hash', () => {
   it.each([
     ['ns1/svc1:p80tcp', 'XPGD46QRK7WJZT7O'],
     ['ns1/svc1:p80tcp10.180.0.1:80', 'SXIVWICOYRO3J4NJ'],

@@ -80,7 +80,7 @@ describe('the object parser', () => {
   })
 })
 
-describe('closingQuote and skipValue', () => {
+describe('findClosingQuote and findValueEnd', () => {
   it.each([
     ['"abc"', 4],
     ['"a\\"b"', 5],

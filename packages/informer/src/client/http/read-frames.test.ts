@@ -46,7 +46,7 @@ function print(frame: WatchFrame<KubeObject>): string {
   }
 }
 
-describe('readFrames', () => {
+describe('readWatchFrames', () => {
   it.each<[string, string, readonly string[]]>([
     [
       'yields ADDED, MODIFIED and DELETED events in order',
@@ -150,7 +150,7 @@ describe('readFrames', () => {
   })
 })
 
-describe('readFrames with a single event', () => {
+describe('readWatchFrames with a single event', () => {
   const first = async (text, scope = {}) =>
     (await readWatchFrames(chunksOf(text, 1000), ConfigMaps, scope).next()).value
   const long = 'x'.repeat(100)

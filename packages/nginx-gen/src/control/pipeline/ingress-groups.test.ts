@@ -159,7 +159,7 @@ it('update() returns only the group of the changed Ingress', () => {
   ).toBe('a+b')
 })
 
-it('neighboursOf() returns the Ingresses that share a host, and onHosts() returns whole groups', () => {
+it('ingressesSharingHosts() returns the Ingresses that share a host, and onHosts() returns whole groups', () => {
   const b = simpleIngress('b', sticky, { host: ['a.example.org', 'b.example.org'] })
   const { groups } = grouped([simpleIngress('a'), b, simpleIngress('c'), simpleIngress('d', {}, onA), milk])
   expect([b, simpleIngress('new')].map((one) => groups.ingressesSharingHosts(ingressReader(one)).toSorted())).toEqual([

@@ -332,7 +332,7 @@ it.each([
   }
 })
 
-it('snapshotAround() returns the Ingresses that share a host name, and those that the pipeline has not processed yet', () => {
+it('admissionSnapshot() returns the Ingresses that share a host name, and those that the pipeline has not processed yet', () => {
   const world = new SimulatedCluster([
     ...teaServiceObjects,
     simpleIngress('a'),

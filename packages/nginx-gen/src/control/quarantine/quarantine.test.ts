@@ -375,7 +375,7 @@ it('a recreated Ingress does not get the last good version of its predecessor', 
   ).toEqual(['one', undefined])
 })
 
-it('noteSettings() releases a quarantined Ingress only if the data of the ConfigMap differs', () => {
+it('releaseIfSettingsChanged() releases a quarantined Ingress only if the data of the ConfigMap differs', () => {
   const quarantine = new Quarantine(new Graph(), () => {})
   quarantine.releaseIfSettingsChanged({ hsts: 'false' })
   quarantine.add({ kind: 'ingress', key: 'shop/a', ingress: simpleIngress('a') })

@@ -156,7 +156,7 @@ describe('the reasons for a reload', () => {
   })
 })
 
-it('newCertificates() pairs a host whose Secret is missing with the default certificate', () => {
+it('changedCertificates() pairs a host whose Secret is missing with the default certificate', () => {
   const { cluster } = running([pair, secure], { defaultCertificate: 'shop/cert' })
   cluster.remove(secure).put(simpleIngress('b', {}, { tlsSecretName: 'missing' }))
   expect(changedCertificates(cluster.updatePipeline()).map(([host, { secret }]) => [host, secret.name])).toEqual([
