@@ -1,10 +1,11 @@
 // Finds connections that break after routing, for example because of a wrong port, a selector that matches no Pod, or a
 // client without cluster DNS. It follows each connection on both sides of the diff (the old and the new input) with the
-// engine of `explainArgs`. Called by `diff` and try-fixes.ts.
+// engine of `kubewire explain`. Called by `diff` and try-fixes.ts.
 //
 // An "answer" is the result of one connection on one side. Its outcome is `admitted` if the connection works.
-// `classifyDifference` compares two answers and picks the section of the report, such as `cut` for a connection that stops
-// working. In an entry, `subject` is the host or Service, `question` is the connection, and `witness` is an example.
+// `classifyDifference` compares two answers and picks the section of the report, such as `cut` for a connection that
+// stops working. In an entry, `subject` is the host or Service, `question` is the connection, and `witness` is an
+// example.
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/explain-context.ts'
@@ -26,19 +27,19 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
 /**
  * Returns an entry for each published URL, Service port and DNS client whose end-to-end result changes.
  *
- * @param urlBudget - the maximum number of URLs to follow
+ * @param maxUrls - the maximum number of URLs to follow
  */
 export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, maxUrls = 300): AccessComparison {
   const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
   const { checks, omittedUrlCount } = chooseConnectionChecks(inputs, maxUrls)
   const simulatedEntries = checks.flatMap((check) => {
-    // `check.follow` simulates the connection, and `answerFromHops` reduces its steps to an answer. The client is put on
-    // the private network, so that it reaches internal load balancers too.
+    // `check.follow` simulates the connection, and `answerFromHops` reduces its steps to an answer. The client is put
+    // on the private network, so that it reaches internal load balancers too.
     const answerIn = (context: ExplainContext): AccessAnswer =>
       answerFromHops(check.follow({ ...context, isOnPrivateNetwork: true }))
     const oldAnswer = answerIn(before)
     const newAnswer = answerIn(after)
-    // An entry suggests an `explainArgs` command that reproduces the change, but from a client on the internet. Omit the
+    // An entry suggests an `explain` command that reproduces the change, but from a client on the internet. Omit the
     // command if that client's old outcome differs from that of the client on the private network.
     const isSeenOnlyPrivately =
       oldAnswer.outcome !== newAnswer.outcome && answerFromHops(check.follow(before)).outcome !== oldAnswer.outcome
@@ -59,7 +60,7 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
 /**
  * Returns the report's entries for the differences between the old and the new answer for one connection.
  *
- * @param otherObjects - The witness names the changed fields of the objects in the answers. If none of those objects
+ * @param fallbackObjects - The witness names the changed fields of the objects in the answers. If none of those objects
  * has changed, it looks in these instead.
  */
 function buildConnectionEntries(
@@ -94,8 +95,8 @@ export function lostEndpointEntries(inputs: Inputs): readonly AccessEntry[] {
       if (oldAnswer.outcome !== 'admitted' || newAnswer.outcome !== 'not-admitted') return []
       const subject = printRef(refOf(service, 'Service'))
       const question = `${protocol} ${port}`
-      // The cause may be a change in the workloads that were behind the port, such as their labels. `servicePortsByKey` has the
-      // endpoints of each Service port, under a key such as `Service shop/tea TCP 80`.
+      // The cause may be a change in the workloads that were behind the port, such as their labels. A Service port has
+      // a key such as `Service shop/tea TCP 80`.
       const { endpoints = [] } = workloadIndexOf(before).servicePortsByKey.get(`${subject} ${question}`) ?? {}
       const workloads = (): readonly ObjectRef[] =>
         endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? peer.pod.ref : []))
@@ -112,7 +113,7 @@ export function lostEndpointEntries(inputs: Inputs): readonly AccessEntry[] {
 function unverifiablePortEntries(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
   const ruleKeyOf = ({ sampleRequest, service }: Publication): string => `${sampleRequest.to} ${printRef(service)}`
-  // A publication is one backend of an Ingress or route rule. Its `question.to` is a sample URL for that rule.
+  // A publication is one backend of an Ingress or route rule. Its `sampleRequest.to` is a sample URL for that rule.
   const oldByRule = groupBy(listPublications(before), ruleKeyOf)
   return listPublications(after).flatMap((publication) => {
     const { owner, service, port, sampleRequest, isSecondaryScheme } = publication

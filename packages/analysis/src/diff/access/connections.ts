@@ -1,38 +1,27 @@
 // Finds the connections inside the cluster that NetworkPolicy allows on one side of a diff (the old or the new input)
 // and denies on the other. `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix.
 //
-// A callee is the destination of a connection: a Service port, the cluster DNS or the internet. Its `endpoints` are the
-// Pods or addresses behind it. An "answer" says whether one side allows a connection.
+// This file compares the connections from workloads to callees. A callee is a Service port, the cluster DNS or the
+// internet, and its `endpoints` are the Pods or addresses behind it. workload-policies.ts compares single workloads.
 //
-// Each change becomes an entry of the report, for example "TCP 80 from the frontend" (its `question`) under a Service
-// (its `subject`). Its `witness` is an example that demonstrates the change. `classifyDifference` compares the old and the new
-// answer and picks the entry's `section` of the report, such as `cut`.
+// Each change becomes an entry of the report. `classifyDifference` compares the old and the new answer (whether that
+// side allows the connection), and picks the entry's `section`, such as `cut`. The entry is headed by its `subject` and
+// `question`, and its `witness` is an example that demonstrates the change.
 
-import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/connections.ts'
 import type { Input } from '../../input/input.ts'
 import { classifyDifference } from '../classify/classify.ts'
 import { buildWitness, printFromArgument } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
-import {
-  createPodPolicyEvaluator,
-  evaluatePoliciesAtBothEnds,
-  policyDecidingObjects,
-} from '../evaluate/policy-answers.ts'
-import { uniqueByJsonKey } from '../samples/clients.ts'
+import { evaluatePoliciesAtBothEnds, policyDecidingObjects } from '../evaluate/policy-answers.ts'
 import type { WorkloadSides } from '../samples/pod-classes.ts'
-import { choosePolicyChecks, type PolicyChecks } from '../samples/policy-checks.ts'
 import { chooseServiceClientPairs, otherNamespacesClient, resolveClientPeer } from '../samples/service-pairs.ts'
 import { workloadIndexOf } from '../samples/workloads.ts'
-import type { AccessComparison, AccessEntry } from './entry.ts'
+import { type AccessComparison, type AccessEntry, hasUnknownOutcome, type PolicyEntry } from './entry.ts'
+import { workloadPolicyEntries } from './workload-policies.ts'
 
-/** A change in what NetworkPolicy allows. */
-export interface PolicyEntry extends AccessEntry {
-  /** The affected workloads, each as `ingress NAME` or `egress NAME`. */
-  readonly affectedWorkloads: readonly string[]
-  /** True if the workload was isolated in this direction and no policy selects it any more. */
-  readonly isIsolationLost?: boolean
-}
+export { workloadPolicyEntries } from './workload-policies.ts' // MOVED
 
 /** A changed result for the connections from one client to one callee. */
 interface ServiceFinding {
@@ -45,20 +34,13 @@ interface ServiceFinding {
   readonly newAnswer: AccessAnswer
 }
 
-/** A changed result for one connection to or from a workload. */
-interface WorkloadFinding {
-  readonly section: AccessEntry['section']
-  readonly connection: PolicyChecks['connections'][number]
-  readonly oldAnswer: AccessAnswer
-  readonly newAnswer: AccessAnswer
-}
-
 /**
  * Returns the changes for Service ports, followed by the changes for single workloads that those do not already cover.
  */
 export function networkPolicyEntries(inputs: readonly [Input, Input]): AccessComparison {
   const { entries, notCompared } = servicePolicyEntries(inputs)
-  // An entry of `workloadPolicyEntries` always has exactly one affected workload.
+  // A key is like `cut ingress Deployment shop/tea`. An entry of `workloadPolicyEntries` always has exactly one
+  // affected workload.
   const coveredKeys = new Set(
     entries.flatMap(({ section, affectedWorkloads }) => affectedWorkloads.map((one) => `${section} ${one}`)),
   )
@@ -72,7 +54,7 @@ export function networkPolicyEntries(inputs: readonly [Input, Input]): AccessCom
  * Compares what the policies of both ends allow for connections from workloads to Service ports. Clients with the same
  * results before and after share one entry.
  *
- * @param pairBudget - the approximate limit on the number of client and port pairs that are evaluated
+ * @param maxPairs - the approximate limit on the number of client and port pairs that are evaluated
  */
 export function servicePolicyEntries(
   inputs: readonly [Input, Input],
@@ -157,7 +139,8 @@ function buildServiceEntry(
   const affectedWorkloads = [
     ...workloadsBehind(callee).map((one) => `ingress ${one}`),
     // If the callee is not a Service, such as the internet, this entry names no destination address. Do not list its
-    // clients as affected, so that `networkPolicyEntries` also keeps their entries from `workloadPolicyEntries`, which name one.
+    // clients as affected, so that `networkPolicyEntries` also keeps their entries from `workloadPolicyEntries`, which
+    // name one.
     ...(callee.service === undefined ? [] : clients.map((one) => `egress ${one}`)),
   ]
   return { section, change, affectedWorkloads }
@@ -192,103 +175,6 @@ function explainArgs(
 ): readonly string[] | undefined {
   if (service === undefined || client === undefined) return undefined
   const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
-  // `name` is like `TCP 80`, so removing the non-digits leaves the port.
+  // `protocolAndPort` is like `TCP 80`, so removing the non-digits leaves the port.
   return [`svc/${keyOf(service)}:${protocolAndPort.replace(/\D+/, '')}${suffix}`, '--from', printFromArgument(client)]
-}
-
-/**
- * Compares what the policies of each workload allow. A workload gets at most one entry per direction and section, with
- * the first connection that demonstrates the change.
- */
-export function workloadPolicyEntries(inputs: readonly [Input, Input]): readonly PolicyEntry[] {
-  const sides = [workloadIndexOf(inputs[0]), workloadIndexOf(inputs[1])] as const
-  return choosePolicyChecks(sides).flatMap((checks) => workloadEntriesFor(inputs, sides, checks))
-}
-
-// The positions of the two sides in the pairs `sides`, `portBySide` and `peerBySide`.
-const oldSideIndex = 0
-const newSideIndex = 1
-
-/** Compares the connections of one workload (`subject`) in one direction. `otherEnd` is a connection's opposite end. */
-function workloadEntriesFor(
-  inputs: readonly [Input, Input],
-  sides: WorkloadSides,
-  checks: PolicyChecks,
-): readonly PolicyEntry[] {
-  const { podUnderTest, direction, connections } = checks
-  const oldPolicies = createPodPolicyEvaluator(sides[oldSideIndex], oldSideIndex, checks)
-  const newPolicies = createPodPolicyEvaluator(sides[newSideIndex], newSideIndex, checks)
-  const findings = connections.flatMap((connection): readonly WorkloadFinding[] => {
-    const [oldAnswer, newAnswer] = [oldPolicies.answer(connection), newPolicies.answer(connection)]
-    // `wasMeantToBeDenied` marks a peer that stands for any client or destination, or that the old policies explicitly
-    // excluded. If only the new side admits such a peer, `classifyDifference` reports a lost protection.
-    return (
-      classifyDifference(oldAnswer, newAnswer, {
-        checkKind: 'policy',
-        wasMeantToBeDenied: connection.otherEnd.wasMeantToBeDenied ?? false,
-      })
-        // A `doubtful` finding is a connection that may be cut. Only `servicePolicyEntries` reports those.
-        .filter(({ section }) => section !== 'doubtful')
-        .map(({ section }) => ({ section, connection, oldAnswer, newAnswer }))
-    )
-  })
-  // Only the first finding of each section is reported, so prefer those without an `unknown` outcome.
-  const certainFirst = findings.toSorted((a, b) => Number(hasUnknownOutcome(a)) - Number(hasUnknownOutcome(b)))
-  return uniqueByJsonKey(certainFirst, ({ section }) => section).map((finding) => {
-    const { section, connection, oldAnswer, newAnswer } = finding
-    const { otherEnd, protocol, portBySide } = connection
-    const port = `${protocol} ${portBySide[newSideIndex]}`
-    const witness = buildWorkloadWitness(inputs, sides, checks, finding)
-    const isIsolationLost = section === 'lostProtections' && newPolicies.policyNames.length === 0
-    const texts = isIsolationLost
-      ? {
-          question: direction,
-          before: `restricted by NetworkPolicy ${oldPolicies.policyNames.join(', ')}`,
-          after: 'not restricted',
-        }
-      : {
-          question: `${direction}: ${port} ${direction === 'ingress' ? 'from' : 'to'} ${otherEnd.name}`,
-          before: oldAnswer.text,
-          after: newAnswer.text,
-        }
-    return {
-      section,
-      change: { subject: podUnderTest.name, ...texts, witness },
-      affectedWorkloads: [`${direction} ${podUnderTest.name}`],
-      isIsolationLost,
-    }
-  })
-}
-
-function buildWorkloadWitness(
-  inputs: readonly [Input, Input],
-  sides: WorkloadSides,
-  { podUnderTest, direction }: PolicyChecks,
-  { connection: { otherEnd, protocol, portBySide }, oldAnswer, newAnswer }: WorkloadFinding,
-): ReturnType<typeof buildWitness> {
-  const [client, destination] = direction === 'ingress' ? [otherEnd, podUnderTest] : [podUnderTest, otherEnd]
-  const port = portBySide[newSideIndex]
-  const source = sides[newSideIndex].podsByWorkload.get(client.name)
-  const target = destination.peerBySide[newSideIndex]
-  // An `explain` command is suggested only for a connection from a workload to an IP address.
-  const explain =
-    source && target.kind === 'address' && target.ip
-      ? [`${joinHostPort(target.ip.text, port)}/${protocol.toLowerCase()}`, '--from', printFromArgument(source.ref)]
-      : undefined
-  const sample = { client: client.name, request: `${protocol} ${port} of ${destination.name}`, explainArgs: explain }
-  const objects = (): readonly ObjectRef[] =>
-    ([newSideIndex, oldSideIndex] as const).flatMap((side) =>
-      policyDecidingObjects(sides[side], podUnderTest.peerBySide[side], direction),
-    )
-  return buildWitness(inputs, sample, oldAnswer, newAnswer, objects)
-}
-
-function hasUnknownOutcome({
-  oldAnswer,
-  newAnswer,
-}: {
-  readonly oldAnswer: AccessAnswer
-  readonly newAnswer: AccessAnswer
-}): boolean {
-  return oldAnswer.outcome === 'unknown' || newAnswer.outcome === 'unknown'
 }

@@ -1,10 +1,14 @@
 // Formats the entries that `kubewire diff` reports for a request that lost a protection, such as authentication or TLS.
-// A `RequestFinding` holds a sample request, its results with the old and the new input (the two "sides"), and the loss
-// (`finding`). A `Witness` is the example request shown in the report. A `Guard` is one named protection of an Ingress
-// path or route rule.
+// A protection is the effect, and a guard is the annotation, filter or Gateway setting that provides it. A
+// `RequestFinding` holds a sample request, its results with the old and the new input (the two "sides"), and the loss
+// (`finding`). A `Witness` is the example request shown in the report.
 //
-// An entry's heading (`question`) has one of two formats: `PROTECTION on REQUEST` or `PATH: PROTECTION`. Programs
-// select entries by `subject` and `question`, so both formats must stay stable.
+// An entry's heading (`question`) has one of two formats:
+//
+// - `PROTECTION on REQUEST`, such as `basic authentication on GET https://shop.example.org/admin`
+// - `PATH: PROTECTION`, such as `/admin: source ranges`
+//
+// Programs select entries by `subject` and `question`, so both formats must stay stable.
 
 import type { Input } from '../../input/input.ts'
 import type { RequestFinding } from '../classify/compare-host.ts'
@@ -49,8 +53,8 @@ export function describeLossesByRule(
   const removedGuardEntries = declaredGuards(before, oldAnswer)
     .filter(({ name }) => !keptGuardNames.has(name) && mayProvideProtection(name, protection))
     .map(({ name, text = 'applies' }) => ({ ...entryNamed(name), before: text, after: 'none' }))
-  // The protection gets no entry of its own if a removed annotation or filter, or `describeLossByRequest`, already reports the
-  // loss.
+  // The protection gets no entry of its own if a removed annotation or filter, or `describeLossByRequest`, already
+  // reports the loss.
   const isReportedElsewhere = removedGuardEntries.length > 0 || matchesSimulatedRoute(requestFinding)
   return isReportedElsewhere && !alwaysReportedProtections.includes(protection)
     ? removedGuardEntries
@@ -84,7 +88,8 @@ function sharedLossFields(
   requestFinding: RequestFinding,
 ): Pick<EffectChange, 'before' | 'after' | 'curl' | 'because' | 'url'> {
   const { protection, before, after, toReproductionCommand } = requestFinding.finding
-  // Some losses show only with a special command. `toReproductionCommand` then extends `curl`, such as with a forged header.
+  // Some losses show only with a special command. `toReproductionCommand` then extends `curl`, such as with a forged
+  // header.
   const { url, curl } = printRequest(requestFinding.request)
   const curlWithSourceNote = protection === 'source ranges' ? `${curl}  # from ${requestFinding.client.address}` : curl
   return {

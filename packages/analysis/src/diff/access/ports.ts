@@ -5,15 +5,16 @@
 // whether one side admits a client, and a finding is a difference between the two answers. Its `section` in the report
 // is, for example, `exposed` (newly reachable) or `cut` (no longer reachable).
 //
-// A `ExposedPortPath` is one way to reach a port, with its source ranges and required credentials. Its `subject` names the
-// object, and its `portLabel` the port.
+// An `ExposedPortPath` is one network path to a port, with its source ranges and required credentials. Its `subject`
+// names the object, and its `portLabel` the port.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { type Client, isPrivateAddress, printClient } from '../../engine/client.ts'
 import { listPublications } from '../../engine/publications.ts'
 import type { Input } from '../../input/input.ts'
-import { classifyDifference, type DiffFinding } from '../classify/classify.ts'
+import { classifyDifference } from '../classify/classify.ts'
 import { sampleClientAddresses, sampleClientsAt } from '../classify/compare-host.ts'
+import type { DiffFinding } from '../classify/diff-finding.ts'
 import { addressToExplain, buildWitness } from '../classify/witness.ts'
 import { type AccessAnswer, evaluateClientAccess, mayBeAdmitted } from '../evaluate/answer.ts'
 import { portsOfWorkloads } from '../evaluate/backends.ts'
@@ -55,8 +56,9 @@ function comparePort(
   oldPaths: readonly ExposedPortPath[],
   newPaths: readonly ExposedPortPath[],
 ): readonly PortFinding[] {
-  // The kind `entry` tells `classifyDifference` that the clients are outside the cluster. `mayBeServedElsewhere` reports whether
-  // only the new input has a part that was not rendered, such as a remote Helm chart, which might serve the client.
+  // The kind `entry` tells `classifyDifference` that the clients are outside the cluster. `mayBeServedElsewhere`
+  // reports whether only the new input has a part that was not rendered, such as a remote Helm chart, which might serve
+  // the client.
   const context = {
     checkKind: 'entry',
     oldWorkloadPorts: () => portsOfWorkloads(before),

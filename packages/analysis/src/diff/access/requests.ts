@@ -1,26 +1,15 @@
 // Compares external HTTP access on the two sides of a diff (the old and the new manifests): which clients an Ingress or
-// route admits, with which credentials, and to which backend. `compareRequests` simulates sample requests on both
-// sides. `requestAccessEntries` and `groupRequestChanges` turn the differences into entries of the report.
+// route admits, with which credentials, and to which backend. It simulates sample requests on both sides, and
+// request-entries.ts turns the differences ("findings") into entries of the report.
 //
-// - An "answer" is the result of one request on one side. Its `rule` is the Ingress path or route rule that matched.
-// - A rule's `ruleId` names it, such as `HTTPRoute shop/web spec.rules[0]`. `isEvaluatedFromSpec` means that its
-//   controller is not simulated, so that only the API specification was applied.
-// - A "finding" is one difference between two answers. Its `section` is the part of the report that lists it.
-// - A "protection" restricts access, as authentication or a source range does.
-// - An entry is headed by its `subject` (the host) and `question` (the path or request).
+// An "answer" is the result of one request on one side. Its `rule` is the Ingress path or route rule that matched, and
+// the `ruleId` names it, such as `HTTPRoute shop/web spec.rules[0]`.
 
-import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Server } from '@kubewire/nginx-gen'
-import { printClient, printCredentials } from '../../engine/client.ts'
-import { listIngressPathRules } from '../../engine/ingress-rules.ts'
 import { checkVendorRoutes, possibleExactHostHop } from '../../engine/web-hops.ts'
-import { memoizeByIdentity } from '../../input/completeness.ts'
-import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { servedRules } from '../../input/gateway-input.ts'
-import type { Input } from '../../input/input.ts'
 import { classifyHost, type RequestFinding } from '../classify/compare-host.ts'
-import { addressToExplain, buildWitness, printRequest } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import { portsOfWorkloads, printBackend } from '../evaluate/backends.ts'
 import {
@@ -31,8 +20,7 @@ import {
   unservedObjects,
   unsimulatedIngresses,
 } from '../evaluate/entry-points.ts'
-import { type DiffSide, isGatewayApiMigration } from '../evaluate/sides.ts'
-import type { EffectChange, Witness } from '../report/effect.ts'
+import type { DiffSide } from '../evaluate/sides.ts'
 import { type ControllerModels, changedHostnames, mayMatchAnyHost } from '../samples/changed-hosts.ts'
 import { uniqueByJsonKey } from '../samples/clients.ts'
 import { sampleTrustedProxies, withOffloadedRequests } from '../samples/offloaded-requests.ts'
@@ -45,15 +33,10 @@ import {
   samplesFromSpec,
   serverSamples,
 } from '../samples/sample-requests.ts'
-import { differingObjects, unrenderedOnlyIn, workloadIndexOf } from '../samples/workloads.ts'
-import type { AccessEntry } from './entry.ts'
-import {
-  describeLossByRequest,
-  describeLossesByRule,
-  matchedRuleIds,
-  matchesSimulatedRoute,
-  rulePathOf,
-} from './lost-protections.ts'
+import { unrenderedOnlyIn, workloadIndexOf } from '../samples/workloads.ts'
+import { isPreflight } from './request-entries.ts'
+
+export { groupRequestChanges, requestAccessEntries } from './request-entries.ts' // MOVED
 
 type Sides = readonly [before: DiffSide, after: DiffSide]
 
@@ -67,7 +50,7 @@ export interface RequestComparison {
 
 /**
  * Sends sample requests to both sides (the old and the new input) for every host that may have changed, and classifies
- * the differences. If `hasAllControllers` is false, only the main ingress controller is evaluated.
+ * the differences. If `includesAllControllers` is false, only the main ingress controller is evaluated.
  */
 export function compareRequests(
   sides: Sides,
@@ -80,8 +63,8 @@ export function compareRequests(
     ...samplesOfRoutes.map(({ hostname }) => hostname),
   ])
   const { isHostAffected, includesServer } = hostFilters(changedHosts)
-  const reachedRules = new Set<string>()
-  if (changedHosts.size === 0) return { findings: [], matchedRuleIds: reachedRules }
+  const ruleIds = new Set<string>()
+  if (changedHosts.size === 0) return { findings: [], matchedRuleIds: ruleIds }
 
   const samples = [
     ...sides.flatMap((side) => modelsOf(side).models.flatMap((model) => serverSamples(model, includesServer))),
@@ -90,8 +73,8 @@ export function compareRequests(
   ]
   const scope = { includesServer, includesAllControllers }
   const evaluators = [
-    recordingMatchedRules(createRequestEvaluator(before, after, scope), reachedRules),
-    recordingMatchedRules(createRequestEvaluator(after, before, scope), reachedRules),
+    recordingMatchedRules(createRequestEvaluator(before, after, scope), ruleIds),
+    recordingMatchedRules(createRequestEvaluator(after, before, scope), ruleIds),
   ] as const
   const proxies = sampleTrustedProxies([before.model, after.model])
   const routeHostnames = new Set(samplesOfRoutes.map(({ hostname }) => hostname))
@@ -106,7 +89,7 @@ export function compareRequests(
     }
     return uniqueByJsonKey(classifyHost(hostRequests, evaluators, context), dedupKeyOf)
   })
-  return { findings, matchedRuleIds: reachedRules }
+  return { findings, matchedRuleIds: ruleIds }
 }
 
 /** Returns the tests for which hosts get sample requests (`isHostAffected`), and which nginx servers are simulated. */
@@ -128,12 +111,11 @@ function hostFilters(changedHosts: ReadonlySet<string>): {
   return { isHostAffected, includesServer }
 }
 
-/** Wraps an evaluator, so that it adds the `ruleId` of every matched rule to `reachedRules`. */
-function recordingMatchedRules(evaluate: RequestEvaluator, reachedRules: Set<string>): RequestEvaluator {
+/** Wraps an evaluator, so that it adds the `ruleId` of every matched rule to `ruleIds`. */
+function recordingMatchedRules(evaluate: RequestEvaluator, ruleIds: Set<string>): RequestEvaluator {
   return (request) => {
     const entryPoints = evaluate(request)
-    for (const paths of entryPoints.values())
-      for (const { answer } of paths) reachedRules.add(answer.rule?.ruleId ?? '')
+    for (const paths of entryPoints.values()) for (const { answer } of paths) ruleIds.add(answer.rule?.ruleId ?? '')
     return entryPoints
   }
 }
@@ -172,12 +154,12 @@ function modelsOf({ input, model, otherControllers }: DiffSide): ControllerModel
 }
 
 /**
- * Returns samples for the routes of the simulated Gateways. With `hasAllControllers`, it adds those of all other
+ * Returns samples for the routes of the simulated Gateways. With `includesAllControllers`, it adds those of all other
  * Gateways, which are evaluated by the Gateway API specification alone. A Gateway that is not in the input
  * (`isAssumed`) is sampled only over HTTPS.
  */
-function samplesForRoutes(side: DiffSide, hasAllControllers: boolean): readonly RuleSample[] {
-  const gateways = hasAllControllers ? new Set([...specGatewaysByHostname(side).values()].flat()) : []
+function samplesForRoutes(side: DiffSide, includesAllControllers: boolean): readonly RuleSample[] {
+  const gateways = includesAllControllers ? new Set([...specGatewaysByHostname(side).values()].flat()) : []
   const specOnlySamples = [...gateways].flatMap(({ listeners, isAssumed }) => {
     // `servedRules` takes a controller's model, of which it reads only the listeners.
     const samples = routeSamples(servedRules({ gateway: { ports: [{ listeners }] } }))
@@ -195,186 +177,4 @@ function samplesForUnservedIngresses(side: DiffSide): readonly RuleSample[] {
     unservedObjects(side).has(`Ingress ${metadata?.namespace}/${metadata?.name}`),
   )
   return [...unsimulatedIngresses(side), ...unserved].flatMap(samplesFromSpec)
-}
-
-/**
- * Reports whether the request is a CORS preflight. Preflights get no access entries, because the requests that follow
- * them determine access.
- */
-function isPreflight({ request }: RequestFinding): boolean {
-  return request.headers?.['access-control-request-method'] !== undefined
-}
-
-/**
- * Returns the entries for `diff`: one for each rule that is newly exposed or is cut (no longer reachable), and one for
- * each protection that a rule loses.
- */
-export function requestAccessEntries(
-  inputs: readonly [Input, Input],
-  allFindings: readonly RequestFinding[],
-): readonly AccessEntry[] {
-  const isMigration = isGatewayApiMigration(inputs)
-  const entries = allFindings.flatMap((requestFinding): readonly AccessEntry[] => {
-    const { section } = requestFinding.finding
-    if (section === 'changes' || isPreflight(requestFinding)) return []
-    if (section !== 'lostProtections') return [{ section, change: reachabilityChange(inputs, requestFinding) }]
-    return lostProtectionChanges(inputs, requestFinding, isMigration).map((change) => ({ section, change }))
-  })
-  return uniqueByJsonKey(entries, ({ section, change }) => [section, change.subject, change.question, change.because])
-}
-
-/** Describes a rule that is newly exposed, is cut or may be cut. */
-function reachabilityChange(inputs: readonly [Input, Input], requestFinding: RequestFinding): EffectChange {
-  const { hostname, request, oldAnswer, newAnswer, finding } = requestFinding
-  const { section, protection } = finding
-  const path = rulePathOf(section === 'exposed' ? newAnswer.rule : oldAnswer.rule)
-  // If another Ingress or route now serves the request, show that instead of the responses.
-  const hasServedByChanged = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
-  const before = hasServedByChanged ? oldAnswer.rule?.servedBy : finding.before
-  const after = hasServedByChanged ? newAnswer.rule?.servedBy : finding.after
-  return {
-    subject: `host ${hostname}`,
-    question: protection === undefined ? path : `${path}: ${protection}`,
-    ...(before !== undefined && { before }),
-    ...(after !== undefined && { after }),
-    url: printRequest(request).url,
-    witness: buildRequestWitness(inputs, requestFinding),
-  }
-}
-
-/**
- * Describes a lost protection. `describeLossesByRule` names the rule's path and the removed annotation or protection.
- * `describeLossByRequest` names the protection and one sample request, and is used only for simulated Gateway API routes.
- */
-function lostProtectionChanges(
-  inputs: readonly [Input, Input],
-  requestFinding: RequestFinding,
-  isMigration: boolean,
-): readonly EffectChange[] {
-  const witness = buildRequestWitness(inputs, requestFinding)
-  if (!matchesSimulatedRoute(requestFinding)) return describeLossesByRule(inputs, requestFinding, witness)
-  // A migration to Gateway API removes every annotation, so listing the removed ones would not show what is lost.
-  return [
-    describeLossByRequest(requestFinding, witness),
-    ...(isMigration ? [] : describeLossesByRule(inputs, requestFinding, witness)),
-  ]
-}
-
-/**
- * Returns the differences between simulated requests, for `ingress diff` and for the `changes` section of `diff`:
- *
- * - `lost`: lost protections on hosts with Gateway API routes;
- * - `ofRoutes`: the other changes on those hosts;
- * - `ofIngresses`: changes on hosts with only Ingresses.
- */
-export function groupRequestChanges(
-  inputs: readonly [Input, Input],
-  allFindings: readonly RequestFinding[],
-): { readonly [part in 'lost' | 'ofRoutes' | 'ofIngresses']: readonly EffectChange[] } {
-  const simulated = allFindings.filter(
-    ({ oldAnswer, newAnswer }) => !oldAnswer.rule?.isEvaluatedFromSpec && !newAnswer.rule?.isEvaluatedFromSpec,
-  )
-  const hostsWithRoutes = new Set(
-    simulated
-      .filter(({ oldAnswer, newAnswer }) => oldAnswer.rule?.isGatewayApiRoute || newAnswer.rule?.isGatewayApiRoute)
-      .map(({ hostname }) => hostname),
-  )
-  const lostProtections: EffectChange[] = []
-  const routeHostChanges: EffectChange[] = []
-  const ingressHostChanges: EffectChange[] = []
-  for (const requestFinding of simulated) {
-    const { hostname, oldAnswer, newAnswer, finding } = requestFinding
-    if (hostsWithRoutes.has(hostname)) {
-      if (finding.section !== 'lostProtections') routeHostChanges.push(routeChange(requestFinding))
-      else lostProtections.push(describeLossByRequest(requestFinding, buildRequestWitness(inputs, requestFinding)))
-    } else if (oldAnswer.text !== newAnswer.text) {
-      // Only a different response is reported here, because the settings of two Ingresses are compared field by field
-      // elsewhere.
-      const question = printRequest(requestFinding.request).request
-      ingressHostChanges.push({ subject: `host ${hostname}`, question, before: oldAnswer.text, after: newAnswer.text })
-    }
-  }
-  const withoutDuplicates = (changes: readonly EffectChange[]): readonly EffectChange[] =>
-    uniqueByJsonKey(changes, ({ subject, question, before, after }) => [subject, question, before, after])
-  return {
-    lost: withoutDuplicates(lostProtections),
-    ofRoutes: withoutDuplicates(routeHostChanges),
-    ofIngresses: withoutDuplicates(ingressHostChanges),
-  }
-}
-
-function routeChange(requestFinding: RequestFinding): EffectChange {
-  const { hostname, request, oldAnswer, newAnswer, finding } = requestFinding
-  const { request: question, curl } = printRequest(request)
-  const isImplementationSpecific = oldAnswer.rule?.isImplementationSpecific || newAnswer.rule?.isImplementationSpecific
-  return {
-    subject: `host ${hostname}`,
-    verdict: isImplementationSpecific ? 'implementation-specific' : 'different',
-    question: isImplementationSpecific ? `${question} (depends on the implementation)` : question,
-    before: finding.before,
-    after: finding.after,
-    curl,
-    because: matchedRuleIds(requestFinding),
-  }
-}
-
-const ingressesByHostname = memoizeByIdentity(({ snapshot }: Input) =>
-  groupBy(listIngressPathRules([...snapshot.ingresses]), ({ host }) => sampleHostnameOf(host)),
-)
-
-/**
- * Builds the example request (`Witness`) of an entry. It includes a `kubewire explain` command only if that command
- * would give the same result.
- */
-function buildRequestWitness(
-  inputs: readonly [Input, Input],
-  { hostname, request, client, oldAnswer, newAnswer, finding, paths, isAlsoServedElsewhere }: RequestFinding,
-): Witness {
-  const printed = printRequest(request)
-  const fromAddress = addressToExplain(client, paths)
-  // `explainArgs` treats a password as valid for every realm, so it cannot reproduce a rejected password.
-  const hasWrongPassword = client.credentials.some(
-    ({ kind }) => kind === 'basic authentication' && [oldAnswer.deniedBy, newAnswer.deniedBy].includes(kind),
-  )
-  const credentials = printCredentials(client.credentials).flatMap((value) => ['--credentials', value])
-  const isDirect = fromAddress !== undefined && request.proxyAddress === undefined
-  // `isAlsoServedElsewhere` means that another Ingress class or Gateway serves the same URL at a different address.
-  const canExplain =
-    isDirect && !isAlsoServedElsewhere && !hasWrongPassword && !reliesOnDiffAssumptions(inputs[1], newAnswer)
-  const explainArgs = canExplain ? [...printed.explainArgs, '--from', fromAddress, ...credentials] : undefined
-  const description = { client: printClient(client), request: printed.request, explainArgs }
-  // The cause may be another Ingress for the same host, or a changed Secret or workload in the rule's namespace.
-  const fallbackObjects = (): readonly ObjectRef[] => {
-    const rules = inputs.flatMap((input) => ingressesByHostname(input).get(hostname) ?? [])
-    const namespaces = new Set(
-      [...(oldAnswer.objects ?? []), ...(newAnswer.objects ?? [])].map(({ namespace }) => namespace),
-    )
-    const changedInSameNamespaces = [...differingObjects(inputs).values()].filter(({ metadata }) =>
-      namespaces.has(metadata?.namespace),
-    )
-    return [
-      ...rules.map(({ ingress }) => refOf(ingress, 'Ingress')),
-      ...changedInSameNamespaces.map((one) => refOf(one)),
-    ]
-  }
-  const witness = buildWitness(inputs, description, oldAnswer, newAnswer, fallbackObjects)
-  // For an exposure, the finding's texts may also name the Pods that the request reaches.
-  return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
-}
-
-/**
- * Reports whether the answer relies on an assumption that `diff` makes and `explainArgs` does not: a Service that is
- * missing from the files, or a controller that allows snippets.
- */
-function reliesOnDiffAssumptions({ snapshot }: Input, { backends = [], objects = [] }: AccessAnswer): boolean {
-  const lacksService = backends.some(({ service }) => {
-    // `service` is `namespace/name`, followed by a space and the external name for an ExternalName Service.
-    const [namespace, name = ''] = service.split(/[/ ]/)
-    return snapshot.services.get(name, namespace) === undefined
-  })
-  const hasSnippet = objects.some(({ kind, name, namespace }) => {
-    const ingress = kind === 'Ingress' ? snapshot.ingresses.get(name, namespace) : undefined
-    return Object.keys(ingress?.metadata?.annotations ?? {}).some((key) => key.endsWith('-snippet'))
-  })
-  return lacksService || (hasSnippet && controllerConfigMaps(snapshot).length === 0)
 }
