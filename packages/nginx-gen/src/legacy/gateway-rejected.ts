@@ -10,8 +10,8 @@ import type { GatewayModel } from '../read/model/gateway.ts'
 import { anchoredRouteRegexes } from '../read/model/gateway.ts'
 
 /**
- * Maps a regex, or the `objectVersionKey` (`namespace/name@resourceVersion`) of a Secret or ConfigMap, to the reason why
- * nginx rejects it.
+ * Maps a regex, or the `objectVersionKey` (`namespace/name@resourceVersion`) of a Secret or ConfigMap, to the reason
+ * why nginx rejects it.
  */
 type RejectionReasons = NonNullable<GatewayOptions['rejected']>
 

@@ -4,6 +4,13 @@
 // Lua serves most hosts from a routing table in shared memory. Routes with equal settings share one named location in
 // nginx.conf, called a *settings class*, so a route needs a reload if the running nginx lacks its class.
 //
+// Besides `data`, the contents of shared memory, these fields of a state (`NginxState`) are compared:
+//
+// - `frame`: identifies the base configuration, which is nginx.conf without its settings classes
+// - `rendered`: the settings classes in nginx.conf
+// - `classes`: those of them that routes use
+// - `routed`: the hosts that are served from the routing table
+//
 // The routing table (`data.routes`) has these keys, among others:
 //
 // - `shop.example`: the routes of an Ingress host
@@ -146,13 +153,17 @@ function newClassReasons(
   const reasons: string[] = []
   for (const [key, text] of Object.entries(wanted.data.routes)) {
     // The parts of an entry would only repeat its host.
-    const isPart = key.startsWith('P')
-    if (isPart || running.data.routes[key] === text) continue
+    if (isPartKey(key) || running.data.routes[key] === text) continue
     if (!settingsClassNamesIn(text).some(isNewSettingsClass)) continue
     const host = key.split(' ').at(-1)
     reasons.push(`host ${host} has settings that are new`)
   }
   return reasons.slice(0, maxReasons)
+}
+
+/** Reports whether a key names one part of a large entry, as `P1 Rhttps * shop.example` does. */
+function isPartKey(key: string): boolean {
+  return key.startsWith('P')
 }
 
 /**

@@ -52,7 +52,8 @@ export interface RecoveryParts<R extends Rejection> {
 }
 
 /**
- * Quarantines settings and Ingresses until nginx accepts the configuration. `firstRejection` is nginx's rejection of `wanted`.
+ * Quarantines settings and Ingresses until nginx accepts the configuration. `firstRejection` is nginx's rejection of
+ * `wanted`.
  *
  * @returns a state that nginx accepts
  * @throws Error if neither an Ingress nor a setting causes the rejection
@@ -90,10 +91,10 @@ async function applyFirstRemedy<R extends Rejection>(parts: RecoveryParts<R>, st
 function withoutRejectedSettings<R extends Rejection>({
   snapshot,
   configMap,
-  leftOut,
+  leftOut: rejectedValues,
   renderer,
 }: RecoveryParts<R>): ClusterSnapshot {
-  return withoutLeftOut(snapshot, configMap, leftOut, renderer.goodSettings)
+  return withoutLeftOut(snapshot, configMap, rejectedValues, renderer.goodSettings)
 }
 
 /**
@@ -109,7 +110,7 @@ function createIngressTest<R extends Rejection>(
 }
 
 /**
- * Looks for one ConfigMap value that nginx rejects, and adds it to `leftOut`. Returns false if nginx accepts the
+ * Looks for one ConfigMap value that nginx rejects, and discards it. Returns false if nginx accepts the
  * ConfigMap, and throws if it rejects it but no value can be discarded.
  */
 async function quarantineInvalidSetting<R extends Rejection>(
@@ -128,21 +129,27 @@ async function quarantineInvalidSetting<R extends Rejection>(
   const rejection = await test(keys)
   if (rejection === undefined) return false
   // Bisects for the first key that nginx rejects.
-  const [culprit] = (await findGuilty(keys, rejection, test, /* limit */ 1)).guilty
-  const error = new Error(`nginx rejects the configuration: ${rejection.message}`)
-  if (culprit === undefined) throw error
+  const { guilty: culprits } = await findGuilty(keys, rejection, test, /* limit */ 1)
+  const [culprit] = culprits
+  if (culprit === undefined || !discardSettingValue(parts, culprit.item))
+    throw new Error(`nginx rejects the configuration: ${rejection.message}`)
   const { item: key, refusal: keyRejection } = culprit
-  const value = mainConfigMap(parts.snapshot, parts.configMap)?.data?.[key]
-  if (value === undefined) throw error
-  const isAlreadyRejected = parts.leftOut.get(key) === value
-  if (isAlreadyRejected) {
-    // The key has fallen back to its last valid value, which nginx now rejects too. Without such a value, nothing is
-    // left to discard.
-    if (!parts.renderer.goodSettings[key]) throw error
-    parts.renderer.forgetSetting(key)
-  }
-  parts.leftOut.set(key, value)
   parts.onSetting(key, keyRejection)
+  return true
+}
+
+/** Stops using the value that is active for a ConfigMap key. Returns false if no value is left to discard. */
+function discardSettingValue<R extends Rejection>(parts: RecoveryParts<R>, key: string): boolean {
+  const { renderer, leftOut: rejectedValues } = parts
+  const value = mainConfigMap(parts.snapshot, parts.configMap)?.data?.[key]
+  if (value === undefined) return false
+  const isAlreadyRejected = rejectedValues.get(key) === value
+  if (isAlreadyRejected) {
+    // The key has fallen back to its last valid value, if it has one, and nginx now rejects that too.
+    if (!renderer.goodSettings[key]) return false
+    renderer.forgetSetting(key)
+  }
+  rejectedValues.set(key, value)
   return true
 }
 
@@ -171,10 +178,8 @@ async function isValidWithoutUnusedClasses<R extends Rejection>(
   state: WantedState,
 ): Promise<boolean> {
   if (!hasUnusedClasses(state)) return false
-  return (
-    (await parts.test(parts.renderer.renderOnly(withoutRejectedSettings(parts), [...state.served.values()]))) ===
-    undefined
-  )
+  const withUsedClasses = parts.renderer.renderOnly(withoutRejectedSettings(parts), [...state.served.values()])
+  return (await parts.test(withUsedClasses)) === undefined
 }
 
 function hasUnusedClasses({ rendered: allClasses, classes: usedClasses }: WantedState): boolean {
@@ -202,9 +207,9 @@ async function quarantineConflicts<R extends Rejection>(
   // Confirms that the failure is reproducible. Otherwise the search would wrongly quarantine the last Ingress.
   const rejection = await test(served)
   if (rejection === undefined) return false
-  const { guilty } = await findGuilty(served, rejection, test)
-  for (const { item, refusal } of guilty) quarantine(parts, item, refusal)
-  return guilty.length > 0
+  const { guilty: culprits } = await findGuilty(served, rejection, test)
+  for (const { item: ingress, refusal: ingressRejection } of culprits) quarantine(parts, ingress, ingressRejection)
+  return culprits.length > 0
 }
 
 // Falls back to the last valid version of an Ingress. The Ingress is dropped instead if it has no such version, or if

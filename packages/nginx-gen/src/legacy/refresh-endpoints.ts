@@ -7,6 +7,7 @@ import { errorHandling } from '../read/annotations/default-backend.ts'
 import { featureOf } from '../read/model/annotation.ts'
 import { type Backend, defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
+import type { Server } from '../read/model/server.ts'
 import { withCurrentEndpoints } from '../read/translate/backends.ts'
 import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 
@@ -45,21 +46,31 @@ function affectsConfigText(model: Model, services: ReadonlySet<ObjectKey>): bool
   )
   // The controller's default backend, which serves the requests that match no rule.
   if (changedBackends.has(defaultBackendName)) return true
-  return model.servers.some((server) => {
-    // SSL passthrough sends all connections of a host to the backend of its `/` path.
-    const hasChangedRootBackend = server.locations.some(
-      ({ route }) => route.path === '/' && changedBackends.has(route.backend),
-    )
-    if (server.passthrough !== undefined && hasChangedRootBackend) return true
-    return server.locations.some(({ route, features }) => {
-      // `service` is the Service that the path's `default-backend` annotation names.
-      const { service } = featureOf(features, errorHandling)
-      if (service === undefined) return false
-      if (changedBackends.has(route.backend)) return true
-      // `route.backend` stands for only one of the two Services: the rule's own (`serviceName`), or the annotation's if
-      // the rule's has no endpoints. A change to the other one matters too.
-      return [service, route.serviceName].some((name) => services.has(objectKey(route.ingress?.namespace, name)))
-    })
+  return model.servers.some(
+    (server) => affectsPassthrough(server, changedBackends) || affectsDefaultBackend(server, changedBackends, services),
+  )
+}
+
+/** Reports whether the host uses SSL passthrough, and the backend that gets its connections (that of `/`) changed. */
+function affectsPassthrough({ locations, passthrough }: Server, changedBackends: ReadonlySet<string>): boolean {
+  const hasChangedRootBackend = locations.some(({ route }) => route.path === '/' && changedBackends.has(route.backend))
+  return passthrough !== undefined && hasChangedRootBackend
+}
+
+/** Reports whether the host has a path with a `default-backend` annotation, one of whose two Services changed. */
+function affectsDefaultBackend(
+  { locations }: Server,
+  changedBackends: ReadonlySet<string>,
+  changedServices: ReadonlySet<ObjectKey>,
+): boolean {
+  return locations.some(({ route, features }) => {
+    const { service: annotatedService } = featureOf(features, errorHandling)
+    if (annotatedService === undefined) return false
+    if (changedBackends.has(route.backend)) return true
+    // `route.backend` stands for only one of the two Services: the rule's own (`serviceName`), or the annotation's if
+    // the rule's has no endpoints. A change to the other one matters too.
+    const serviceNames = [annotatedService, route.serviceName]
+    return serviceNames.some((name) => changedServices.has(objectKey(route.ingress?.namespace, name)))
   })
 }
 

@@ -10,7 +10,6 @@
 
 import {
   type ClusterSnapshot,
-  deepEqual,
   type Ingress,
   keyOf,
   type ObjectKey,
@@ -20,30 +19,15 @@ import {
 } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
 import { mainConfigMap, type SettingTexts, withLastGoodSettings } from '../control/quarantine/rejected-settings.ts'
-import {
-  defaultCertificateFile,
-  type NamedExtension,
-  type StateRendererOptions,
-} from '../control/quarantine/state-options.ts'
-import { createRenderer } from '../generate/nginx-conf/render.ts'
+import type { NamedExtension, StateRendererOptions } from '../control/quarantine/state-options.ts'
 import type { RunningSettingsClasses } from '../generate/routing/kept-classes.ts'
-import { createRoutedRenderer, type RoutedConfig } from '../generate/routing/render-routed.ts'
-import { backendTexts, dynamicData } from '../generate/shared-memory/backends.ts'
+import { backendTexts } from '../generate/shared-memory/backends.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
-import {
-  computeDictionarySizes,
-  type DictionarySizes,
-  storedBytes,
-} from '../generate/shared-memory/dictionary-sizes.ts'
-import type { Translator } from '../generate/translate-cluster.ts'
 import { createTranslator } from '../generate/translate-objects.ts'
-import type { ConfigTree } from '../language/syntax/node.ts'
-import { printConfig } from '../language/syntax/print.ts'
-import type { Extension } from '../read/extension.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
-import type { Model } from '../read/model/model.ts'
 import type { NamedFile } from '../read/model/tls.ts'
 import { snapshotOfIngresses } from './additions.ts'
+import { type CachedRenderer, createCachedRenderer } from './cached-renderer.ts'
 import { refreshEndpoints } from './refresh-endpoints.ts'
 
 /** The state that nginx should have, with the input and the problems that produced it. */
@@ -105,7 +89,7 @@ export interface StateRenderer {
   giveUpExtension(): NamedExtension | undefined
 }
 
-/** The initial value. `inNginxConf` lists the settings classes in the running nginx.conf, and `inRoutingTable` those in use. */
+/** The settings classes before the first rendering: none is in nginx.conf, and the routing table uses none. */
 const noSettingsClasses: RunningSettingsClasses = { inNginxConf: [], inRoutingTable: [] }
 
 /**
@@ -148,7 +132,8 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     // Report the problems of this first translation, because the second one does not see the invalid updates.
     const allProblems = [...problems, ...translation.problems]
     // An invalid update keeps the previous version active, as in ingress-nginx. That needs a second translation.
-    const revertedKeys = translation.refused
+    const { refused: invalidIngresses } = translation
+    const revertedKeys = invalidIngresses
       .map((ref) => objectKey(ref.namespace, ref.name))
       .filter((key) => lastGoodIngresses.has(key))
     if (revertedKeys.length > 0) {
@@ -209,67 +194,6 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   }
 }
 
-/** A translator and a renderer, with their caches. */
-interface CachedRenderer {
-  translator: Translator
-  render(
-    model: Model,
-    extension: Extension | undefined,
-    classes: RunningSettingsClasses,
-  ): NginxState & Pick<WantedState, 'files'>
-}
-
-function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
-  const renderer = createRenderer()
-  const routedRenderer = createRoutedRenderer()
-  let sharedDicts: DictionarySizes = {}
-  const render: CachedRenderer['render'] = (model, extension, classes) => {
-    const { filesDir } = parts
-    const certificate = defaultCertificateFile(model, parts.fallbackCertificate)
-    const paths = { ...parts.paths, filesDir, sharedDicts, defaultCertificate: `${filesDir}/${certificate.name}` }
-    // `routes: 'data'` enables dynamic routing. An extension that transforms nginx.conf turns it off again, because
-    // such an extension expects a server block for each host.
-    const usesRoutingTable = parts.routes === 'data' && extension?.transform === undefined
-    const { table, ...fields } = usesRoutingTable
-      ? withRoutingTable(routedRenderer.render(model, paths, classes.inNginxConf, classes.inRoutingTable))
-      : withoutRoutingTable(printTransformed(renderer.render(model, paths), extension, model))
-    const data = dynamicData(model, parts.resolve, table)
-    const bytesOfKind = (kind: keyof typeof data): number =>
-      Object.entries(data[kind]).reduce((sum, [key, text]) => sum + storedBytes(key, text), 0)
-    sharedDicts = computeDictionarySizes(bytesOfKind, model.settings, sharedDicts)
-    // If the data has outgrown the shared dictionaries, render again with their new sizes.
-    if (!deepEqual(sharedDicts, paths.sharedDicts)) return render(model, extension, classes)
-    return { ...fields, model, data, files: [...model.files, certificate] }
-  }
-  return { translator: createTranslator(parts.options), render }
-}
-
-/**
- * The fields of a state that depend on whether there is a routing table:
- *
- * - `frame`: compared to detect a change that needs a reload. It is a hash of nginx.conf without the settings classes,
- *   or the whole text if there is no routing table.
- * - `rendered`: the settings classes in nginx.conf.
- * - `classes`: those of them that are in use.
- * - `routed`: the hosts that are served from the routing table.
- */
-type RoutingFields = Pick<NginxState, 'text' | 'frame' | 'classes' | 'rendered' | 'routed'> & {
-  readonly table: RoutedConfig['table']
-}
-
-function withRoutingTable({ tree, frame, classes, rendered, table, hosts }: RoutedConfig): RoutingFields {
-  const routed = new Set(hosts.filter(({ kind }) => kind === 'routed').map(({ host }) => host))
-  return { text: printConfig(tree), frame, classes, rendered, routed, table }
-}
-
-function withoutRoutingTable(text: string): RoutingFields {
-  return { text, frame: text, classes: [], rendered: [], routed: new Set(), table: {} }
-}
-
-function printTransformed(tree: ConfigTree, extension: Extension | undefined, model: Model): string {
-  return printConfig(extension?.transform?.(tree, model) ?? tree)
-}
-
 /** Returns the served Ingresses by key, beginning with those that nginx has already accepted. */
 function collectServedIngresses(
   snapshot: ClusterSnapshot,
@@ -289,6 +213,7 @@ function collectServedIngresses(
   return served
 }
 
+/** Returns the snapshot with each Ingress kept, replaced by its last good version, or omitted, as `fateOf` says. */
 function withQuarantineApplied(
   snapshot: ClusterSnapshot,
   fateOf: (ingress: Ingress) => IngressFate,

@@ -4,6 +4,12 @@
 //
 // The routing table is the data in nginx's shared memory from which Lua routes requests, so it changes without a
 // reload. A caller renders `snapshotOfHostnames`, passes the result to `planRouteChange`, and pushes what that returns.
+//
+// Three kinds of key in the table matter here:
+//
+// - an entry, `Rhttps * shop.example`: the routes of one port, listener hostname and route hostname
+// - a part, `P1 Rhttps * shop.example`: one piece of an entry that is split because it is large
+// - a shared value, `S` and a hash: something that entries refer to, such as the backends of a rule
 
 import { deepEqual, type EndpointSlice, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import {
@@ -15,9 +21,9 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
 import { partCount, partKey, rulesKey } from '../generate/routing/gateway-entry.ts'
-import { backendTexts, externalNames } from '../generate/shared-memory/backends.ts'
+import { backendTexts, type DynamicData, externalNames } from '../generate/shared-memory/backends.ts'
 import { type DataChange, settingsClassNamesIn } from '../generate/shared-memory/changes.ts'
-import { routerPortKey } from '../read/model/gateway.ts'
+import { type GatewayModel, routerPortKey } from '../read/model/gateway.ts'
 import type { WantedState } from './render-state.ts'
 
 /** Looks up routes by hostname and EndpointSlices by Service, without scanning all objects. */
@@ -81,35 +87,47 @@ export function planRouteChange(
   if (running.routed.size === 0 || partial.routed.size === 0) return undefined
   // Nor does it apply if the main ConfigMap has changed, or a backend is an ExternalName Service.
   if (!deepEqual(running.settingTexts, partial.settingTexts) || externalNames(model).length > 0) return undefined
-  // The table has one entry for each port, listener and route hostname.
-  const entryKeys = model.gateway.ports.flatMap((port) =>
-    port.listeners.flatMap(({ hostname }) =>
-      [...hostnames]
-        .filter((name) => hostnamesIntersect(name, hostname))
-        .map((name) => rulesKey(routerPortKey(port), hostname, name)),
-    ),
-  )
+  const entryKeys = listEntryKeys(model.gateway, hostnames)
   // A reload is needed if an entry uses a settings class (shared named location) that nginx.conf lacks. `rendered`
   // lists the classes that it has.
   const neededClasses = entryKeys.flatMap((key) => settingsClassNamesIn(data.routes[key] ?? ''))
   if (neededClasses.some((name) => !running.rendered.includes(name))) return undefined
-  // The entries refer to values that several routes share, whose keys start with `S`.
-  const sharedValueKeys = Object.keys(data.routes).filter((key) => key.startsWith('S'))
-  // A large entry is split into up to `partCount` parts, numbered from 1. Parts that only `running` has are removed.
-  const partKeys = entryKeys
-    .flatMap((key) => Array.from({ length: partCount }, (_, at) => partKey(key, at + 1)))
-    .filter((key) => key in data.routes || key in running.data.routes)
   // The backends of Service ports that nginx does not have yet.
   const newBackends = model.backends.filter(
     ({ name, servicePort }) => servicePort !== undefined && !Object.hasOwn(running.data.backends, name),
   )
   return {
     backends: backendTexts(newBackends),
-    // `null` removes an entry.
-    routes: Object.fromEntries(
-      [...entryKeys, ...partKeys, ...sharedValueKeys].map((key) => [key, data.routes[key] ?? null]),
-    ),
+    routes: routingTableChange(entryKeys, running.data.routes, data.routes),
     servers: {},
     certificates: {},
   }
+}
+
+/** Returns the keys of the entries for these route hostnames: one for each port and listener that matches a name. */
+function listEntryKeys({ ports }: GatewayModel, hostnames: ReadonlySet<string>): readonly string[] {
+  return ports.flatMap((port) =>
+    port.listeners.flatMap(({ hostname: listenerHostname }) =>
+      [...hostnames]
+        .filter((name) => hostnamesIntersect(name, listenerHostname))
+        .map((name) => rulesKey(routerPortKey(port), listenerHostname, name)),
+    ),
+  )
+}
+
+/**
+ * Returns the new text of these entries, of their parts, and of all shared values in `newTable`. A key that `newTable`
+ * lacks gets `null`, which removes it.
+ */
+function routingTableChange(
+  entryKeys: readonly string[],
+  runningTable: DynamicData['routes'],
+  newTable: DynamicData['routes'],
+): DataChange['routes'] {
+  const sharedValueKeys = Object.keys(newTable).filter((key) => key.startsWith('S'))
+  // An entry has up to `partCount` parts, numbered from 1.
+  const partKeys = entryKeys
+    .flatMap((key) => Array.from({ length: partCount }, (_, index) => partKey(key, index + 1)))
+    .filter((key) => key in newTable || key in runningTable)
+  return Object.fromEntries([...entryKeys, ...partKeys, ...sharedValueKeys].map((key) => [key, newTable[key] ?? null]))
 }
