@@ -27,11 +27,12 @@ const cookieName: ValueParser<string> = {
   parse: (text) => (/^[A-Za-z0-9._~-]+$/.test(text) ? text : undefined),
 }
 
-// The fields of the definitions below:
-// - `invalid: 'ignore'`: a malformed value is ignored, and the default applies, which `fallback` describes in words.
-// - `access: 'harmless'`: changing the annotation cannot affect who is admitted.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
 // - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
-// - `tier`: a ranking from 1 (common) to 3 (rare), with no effect on behaviour.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const common = { group: 'balancing', scope: 'ingress', invalid: 'ignore' } as const
 
 const affinityType = defineAnnotation({

@@ -38,10 +38,12 @@ export interface AuthKeepalive {
   readonly sharesVariables: boolean
 }
 
-// In the definitions below, `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` documents the
-// default. `access` is `harmless` if a change cannot affect who is admitted, and `not-simulated` if it can, but the
-// command `kubewire diff` cannot show how. `tier: 3` marks a rarely used annotation, and an empty `gatewayApi` one
-// without a Gateway API equivalent.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const common = { group: 'access', scope: 'location', risk: 'Low', invalid: 'ignore', tier: 3 } as const
 
 const connections = defineAnnotation({

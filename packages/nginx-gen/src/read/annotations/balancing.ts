@@ -15,12 +15,12 @@ export interface BalancingSettings {
   readonly usesClusterIp: boolean
 }
 
-// In the definitions below:
-//
-// - `invalid` is the effect of a malformed value: `ignore` the value, or `refuse` the whole Ingress.
-// - `access: 'harmless'` says that a change cannot affect which requests are allowed.
-// - `scope` and `risk` are ingress-nginx's classification. `risk` is checked against `annotations-risk-level`.
-// - `fallback` describes the default, and `tier` ranks the annotation from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const loadBalance = defineAnnotation({
   names: ['load-balance'],
   access: 'harmless',

@@ -31,12 +31,13 @@ export interface BasicAuth {
   readonly isMandatory?: boolean
 }
 
-// In the definitions below:
-// - `invalid` is the effect of a malformed value: `refuse` the whole Ingress, or `deny` its paths with 503.
-// - `access` is `harmless` if a change cannot affect who is admitted. It is `simulated` if it can, and the command
-//   `kubewire diff`, which compares two versions of the manifests, shows the effect by simulating requests.
-// - `protective` marks an annotation that restricts access.
-// - `fallback` describes the default, and `tier` ranks the annotation from common (1) to rare (3).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `refuse` the whole Ingress, or `deny` its paths with 503.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const authType = defineAnnotation({
   names: ['auth-type'],
   access: 'simulated',

@@ -8,12 +8,12 @@ import { defineAnnotation } from '../model/annotation.ts'
 import type { CanaryPolicy } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-// In the definitions below:
-// - `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` describes what applies instead.
-// - `access: 'simulated'` means that a change can affect which backend a request reaches, and that the command
-//   `kubewire diff` shows the effect with simulated requests.
-// - `risk` is compared with the ConfigMap's `annotations-risk-level`.
-// - `tier` ranks the annotation from 1 (common) to 3 (rare), and has no effect on behaviour.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const canaryAnnotation = defineAnnotation({
   names: ['canary'],
   access: 'simulated',

@@ -28,12 +28,14 @@ import type { ClientAuth } from '../model/server.ts'
 import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 import { requireKnownVariables } from './variables.ts'
 
-// In the definitions below:
-// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
-// - `fallback` describes the default, and `protective` marks an annotation that restricts access.
-// - `access` says whether the command `kubewire diff` can show the effect of a change with simulated requests.
-// - `scope` is the classification of ingress-nginx. It is `location` here, although the effect is on the whole host.
-// - `risk` is compared with the ConfigMap's `annotations-risk-level`, and `tier` ranks from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `scope`: ingress-nginx's classification. It is `location` here, although the effect is on the whole host.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const authTlsSecret = defineAnnotation({
   names: ['auth-tls-secret'],
   access: 'not-simulated',

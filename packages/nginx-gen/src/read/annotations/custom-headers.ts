@@ -8,15 +8,19 @@ import { at, defineAnnotation, parseObjectReference } from '../model/annotation.
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { missingObjectError } from './reference-errors.ts'
 
-// `invalid: 'deny'` makes the Ingress's paths answer 503 if the value is malformed, and `context.deny` below does the
-// same. `access: 'not-simulated'` means that a change can affect who is admitted, but `kubewire diff` cannot show how.
-// `basicChars` accepts letters, digits and `/-._~:`. `tier` ranks how common the annotation is, from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `deny` the Ingress's paths with 503.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const customHeadersAnnotation = defineAnnotation({
   names: ['custom-headers'],
   access: 'not-simulated',
   group: 'headers',
   scope: 'location',
   risk: 'Medium',
+  // Letters, digits and `/-._~:`.
   value: basicChars,
   invalid: 'deny',
   fallback: 'no headers',
@@ -37,6 +41,7 @@ export const customHeaders: BuiltInFamily<readonly (readonly [name: string, valu
   resolve: (read, context) => {
     const name = read(customHeadersAnnotation)
     if (name === undefined) return []
+    // Each `context.deny` below makes the Ingress's paths answer 503.
     // COMPAT: the namespace is required, and may be any namespace. The administrator's allow list limits what can be
     // sent.
     if (!isNamespacedName(name)) {

@@ -41,10 +41,12 @@ const codeList: ValueParser<readonly number[]> = {
       : undefined,
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. `risk` is compared with the ConfigMap's `annotations-risk-level`, `fallback` describes the default,
-// and `tier` ranks the annotation from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const defaultBackendAnnotation = defineAnnotation({
   names: ['default-backend'],
   access: 'not-simulated',
@@ -118,8 +120,8 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
     const placed: PlacedOutput[] = []
     const backend = value.backend ?? defaultBackendName
     if (value.isStandby) {
-      // Tells Lua the substitute, and the backend that it may replace. With dynamic routing, `markPerRoute` stores the name
-      // in the routing table instead of nginx.conf.
+      // Tells Lua the substitute, and the backend that it may replace. With dynamic routing, `markPerRoute` stores the
+      // name in the routing table instead of nginx.conf.
       placed.push(
         at(
           'variables',

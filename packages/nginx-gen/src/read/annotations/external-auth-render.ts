@@ -1,15 +1,14 @@
-// Renders external authentication for external-auth.ts: the internal location that sends the auth subrequest, the
-// redirect to the sign-in page, and the directives of the protected location. Custom error pages never apply to the
-// subrequest, because a page with status 200 would turn a denial into an approval (CVE-2026-24513).
+// Renders external authentication for external-auth.ts: the directives of the protected location, and the internal
+// location that sends the auth subrequest. In outline:
 //
-// The "destination check" keeps a tenant's auth URL from reaching loopback or link-local addresses: nginx resolves the
-// URL's host through the controller, which rejects such answers.
+//     location /app { auth_request /_external-auth-HASH; }
+//     location = /_external-auth-HASH { internal; set $auth_target AUTH_URL; proxy_pass …; }
+//
+// Custom error pages never apply to the subrequest, because a page with status 200 would turn a denial into an approval
+// (CVE-2026-24513).
 //
 // With dynamic routing (`hasRouteData`), many routes share one location, and the values that differ between them are
 // stored in a routing table that Lua reads.
-//
-// `at`, `inServer` and `inHttp` place directives in a section of the protected location, in its server, or in `http`.
-// `featureOf` returns the location's parsed annotations of another group, such as those for CORS.
 // Source: ingress-nginx 1.15 template (auth location).
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -25,7 +24,6 @@ import {
 } from '../../language/syntax/node.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
 import { parseFixedHostPort, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
-import { hasLua } from '../flags/form.ts'
 import {
   at,
   featureOf,
@@ -42,11 +40,12 @@ import {
   renderKeepaliveTarget,
   renderLuaAuthRequest,
 } from './auth-keepalive.ts'
-import { cors, renderCors } from './cors.ts'
-import { errorHandling } from './default-backend.ts'
-import { renderGlobalErrorPages } from './error-pages.ts'
+import { renderEscapedRequestUri, renderSignin, signinUrl } from './external-auth-signin.ts'
 import { renderModsecurityOptOut } from './modsecurity.ts'
-import { proxy, renderRequestBodySizes, renderResponseBuffers } from './proxy.ts'
+import { proxy } from './proxy.ts'
+import { renderRequestBodySizes, renderResponseBuffers } from './proxy-render.ts'
+
+export { renderEscapedRequestUri } from './external-auth-signin.ts' // MOVED
 
 /** The settings of an auth subrequest, from the `auth-*` annotations or the ConfigMap's `global-auth-*` keys. */
 export interface ExternalAuth {
@@ -85,6 +84,8 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const { location, settings } = context
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
   if (value === undefined || (isExempt && !value.isMandatory)) return []
+  // `renderSubrequest` adds the destination check, which keeps a tenant's auth URL from reaching loopback or link-local
+  // addresses: nginx resolves the URL's host through the controller, which rejects such answers.
   const subrequest = renderSubrequest(buildAuthSubrequest(value, context), context)
   // A URL that skips the destination check (`isDirect`) is kept in a different variable from one that needs it. A
   // backend can enter any location with X-Accel-Redirect, so a shared variable would let it fetch a URL through a
@@ -95,12 +96,13 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   // The path is a hash of the directives, apart from values in the routing table. Locations with equal settings
   // therefore share one internal location.
   const path = `/_external-auth-${hashWithoutRouteValues(body)}`
+  // `inServer`, `inHttp` and `at` place directives in the server, in `http`, or in a section of the protected location.
   const placed: PlacedOutput[] = [
     inServer(block('location', ['=', literal(path)], body)),
     inHttp(subrequest.http),
     at('auth', ...renderAuthRequest(value, literal(path))),
     ...value.responseHeaders.map((name, i) => requestHeader(name, word(`$authHeader${i}`))),
-    ...(value.signin === undefined ? [] : renderSignin(value.signin, value, context)),
+    ...(value.signin === undefined ? [] : renderSignin(signinArgument(value.signin, value, context), context)),
   ]
   if (value.cacheKey !== undefined) placed.push(inHttp(renderAuthCachePath(context.tempDir)))
   if (value.keepalive !== undefined) placed.push(inHttp(renderAuthUpstream(value.keepalive)))
@@ -131,6 +133,11 @@ function perRouteArgument(
   context: RenderContext,
 ): Argument {
   return isUrlInRoutingTable(value, context) ? perRoutePrefix(name, text) : interpolated(text)
+}
+
+/** Returns the URL to which a client is redirected on 401, as the argument of a directive. */
+function signinArgument(signin: string, value: ExternalAuth, context: RenderContext): Argument {
+  return perRouteArgument('route_auth_signin', signinUrl(signin, value.signinRedirectParam), value, context)
 }
 
 function buildAuthSubrequest(value: ExternalAuth, context: RenderContext): Subrequest {
@@ -182,6 +189,7 @@ function renderAuthCachePath(tempDir: string): ConfigNode {
 /** Renders the body of the internal auth location, except for the `proxy_pass`. `target` is the auth URL. */
 function renderAuthLocation(value: ExternalAuth, target: Argument, context: RenderContext): readonly ConfigNode[] {
   const { settings, location } = context
+  // The protected location's parsed `proxy-*` annotations.
   const proxySettings = featureOf(location.features, proxy)
   // nginx caches only buffered responses.
   const buffers = value.cacheKey === undefined ? proxySettings : { ...proxySettings, buffering: 'on' as const }
@@ -254,14 +262,6 @@ const certificateHeaders: readonly (readonly [string, string])[] = [
   ['ssl-client-issuer-dn', '$ssl_client_i_dn'],
 ]
 
-/**
- * Sets `$escaped_request_uri` to the request URI, escaped for use as a query parameter. Without Lua it is not escaped.
- */
-export function renderEscapedRequestUri({ options }: Pick<RenderContext, 'options'>): ConfigNode {
-  if (!hasLua(options)) return directive('set', '$escaped_request_uri', '$request_uri')
-  return directive('set_by_lua', '$escaped_request_uri', literal('return ngx.escape_uri(ngx.var.request_uri)'))
-}
-
 function renderCache(value: ExternalAuth, context: RenderContext): readonly ConfigNode[] {
   if (value.cacheKey === undefined) return []
   // The cache key contains `$uri`, the path of this location, which has a hash of the subrequest's settings. A URL in
@@ -274,45 +274,6 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
     directive('proxy_cache_key', perRouteArgument('route_auth_cache', key, value, context)),
     ...value.cacheDurations.map((item) => directive('proxy_cache_valid', ...item.split(' ').map(literal))),
   ]
-}
-
-/** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
-function renderSignin(signin: string, value: ExternalAuth, context: RenderContext): readonly PlacedOutput[] {
-  const url = signinUrl(signin, value.signinRedirectParam)
-  const corsSettings = featureOf(context.location.features, cors)
-  const children = [
-    directive('internal'),
-    ...renderModsecurityOptOut(context.settings, context.options),
-    directive('add_header', 'Set-Cookie', '$auth_cookie'),
-    ...(corsSettings === undefined ? [] : renderCors(corsSettings, context).location),
-    renderEscapedRequestUri(context),
-    directive('return', 302, perRouteArgument('route_auth_signin', url, value, context)),
-  ]
-  // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
-  const hasCustomErrorPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
-  const name = `@signin-${hashWithoutRouteValues(children)}`
-  return [
-    at(
-      'auth',
-      directive('error_page', 401, '=', literal(name)),
-      ...(hasCustomErrorPages ? [] : renderGlobalErrorPages(context.settings)),
-    ),
-    inServer(block('location', [literal(name)], children)),
-  ]
-}
-
-/**
- * Appends the originally requested URL to the sign-in URL as a query parameter, unless that parameter is already
- * present.
- */
-function signinUrl(signin: string, parameter: string): string {
-  const query = /\?(.*)$/.exec(signin)?.[1] ?? ''
-  const redirectParameter = `${parameter}=$pass_access_scheme://$http_host$escaped_request_uri`
-  if (query === '') return `${signin.replace(/\?$/, '')}?${redirectParameter}`
-  // COMPAT: a parameter without a value counts as absent (template.go buildAuthSignURL).
-  const pairsWithValue = query.split('&').filter((pair) => /=./.test(pair))
-  const hasParameter = pairsWithValue.some((pair) => pair.split('=')[0] === parameter)
-  return hasParameter ? signin : `${signin}&${redirectParameter}`
 }
 
 /**

@@ -37,13 +37,13 @@ import { snippetDifference } from './snippet-check.ts'
 import { validateSnippet } from './snippets.ts'
 import { findUnknownVariable, mayBeUserDefinedVariable, requireKnownVariables } from './variables.ts'
 
-// In the definitions below:
-// - `invalid` is the effect of a malformed value: `ignore` it, `refuse` the Ingress, or `deny` its paths with 503.
-// - `access` says whether a change can affect who is admitted, and whether the command `kubewire diff` simulates that.
-// - `protective` marks an annotation that restricts access.
-// - `risk` rejects the Ingress if it is above the ConfigMap's `annotations-risk-level`.
-// - `fallback` describes the default, and `difference` how the behaviour differs from ingress-nginx.
-// - `tier` ranks the annotation from 1 (common) to 3 (rare), and `gatewayApi` names its Gateway API equivalent.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or `deny` its paths with 503.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation. So is `difference`, which says how the behaviour differs from ingress-nginx.
 const common = { group: 'access', scope: 'location' } as const
 const gatewayFilters =
   "HTTPRoute: an ExtensionRef of ingress-ts, the ExternalAuth filter (experimental), or the Gateway's parametersRef"
@@ -216,7 +216,7 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
   ],
   gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
-  // `isNoAuthLocation` means that the path is in `no-auth-locations`. Authentication that `isMandatory` applies even there.
+  // A path in `no-auth-locations` (`isNoAuthLocation`) is exempt, unless the authentication is mandatory.
   protections: (value, { isNoAuthLocation }) =>
     value === undefined || (isNoAuthLocation && !value.isMandatory)
       ? {}

@@ -12,9 +12,12 @@ export interface Logs {
   readonly rewrite: boolean
 }
 
-// In the definitions below, `access: 'harmless'` means that a change cannot affect which clients are admitted, and
-// `invalid: 'ignore'` that a malformed value is ignored. `risk` is compared with the ConfigMap's
-// `annotations-risk-level`, `fallback` describes the default, and `tier` ranks usage from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const enableAccessLog = defineAnnotation({
   names: ['enable-access-log'],
   access: 'harmless',

@@ -18,9 +18,12 @@ export interface Mirror {
   readonly withBody: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` the value, or `refuse` the whole
-// Ingress. `fallback` describes what applies without the annotation. `access: 'not-simulated'` means that a change may
-// affect access in a way that the `kubewire diff` command cannot simulate. `tier` ranks from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const mirrorTarget = defineAnnotation({
   names: ['mirror-target'],
   access: 'not-simulated',

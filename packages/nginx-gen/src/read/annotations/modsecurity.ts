@@ -32,11 +32,13 @@ export interface Modsecurity {
   readonly rules: string | undefined
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `protective` marks an annotation that restricts access. `access` says whether a change can
-// affect who is admitted, and whether the `kubewire diff` command can simulate that. `risk` is compared with the
-// ConfigMap's `annotations-risk-level`. `fallback` (the default), `summary`, `tier` (1 is common, 3 is rare),
-// `difference` (from ingress-nginx) and `gatewayApi` (the equivalent there, or empty) are documentation.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `deny` the Ingress's paths with 503.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation. So is `difference`, which says how the behaviour differs from ingress-nginx.
 const common = { group: 'other', scope: 'ingress', invalid: 'ignore' } as const
 
 const enableModsecurity = defineAnnotation({
@@ -99,23 +101,10 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
   protections: () => ({}),
   resolve: (read, context) => {
     const isOn = read(enableModsecurity)
-    const { settings, options } = context
     const snippetText = read(modsecuritySnippet)
     const usesCoreRules = read(enableOwaspCoreRules) ?? false
-    // The paths of the installed rule files, or `undefined` if the nginx module is not installed.
-    const installed = options.modules.modsecurity
-    // Without `SecRuleEngine On` ModSecurity only logs. If it would block requests, missing core rules or a missing
-    // module deny the paths, so that no request passes uninspected. Otherwise they cause only a warning.
-    const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enablesBlockingMode(snippetText ?? '')
-    if (usesCoreRules && installed !== undefined && installed.coreRules === undefined) {
-      if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRulesMessage)
-      else context.warn(enableOwaspCoreRules, missingCoreRulesMessage, 'its rules are not applied')
-    }
-    // `isBuiltIn` is true for the `/` location of the catch-all server, which belongs to no Ingress.
-    if (installed === undefined && !context.isBuiltIn) {
-      if (wouldBlock) context.deny(modsecuritySnippet, missingModuleMessages.modsecurity)
-      else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
-    }
+    const wouldBlock = (isOn ?? context.settings['enable-modsecurity']) && enablesBlockingMode(snippetText ?? '')
+    reportMissingModules({ isOn, usesCoreRules }, wouldBlock, context)
     const rules = snippetText === undefined ? undefined : readSnippetRules(snippetText, context)
     warnAboutCoreRulesVersion({ rules, usesCoreRules }, context)
     return {
@@ -130,6 +119,29 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     // `logs` only names the section of the location block in which the directives are placed.
     return nodes.length === 0 ? [] : [at('logs', ...nodes)]
   },
+}
+
+/**
+ * Reports an nginx module or a core rule set that is needed but not installed. If ModSecurity would block requests
+ * (`SecRuleEngine On`), the paths are denied, so that no request passes uninspected. If it would only log them, a
+ * warning is enough.
+ */
+function reportMissingModules(
+  { isOn, usesCoreRules }: Pick<Modsecurity, 'isOn' | 'usesCoreRules'>,
+  wouldBlock: boolean,
+  context: ResolveContext,
+): void {
+  // The paths of the installed rule files, or `undefined` if the nginx module is not installed.
+  const installed = context.options.modules.modsecurity
+  if (usesCoreRules && installed !== undefined && installed.coreRules === undefined) {
+    if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRulesMessage)
+    else context.warn(enableOwaspCoreRules, missingCoreRulesMessage, 'its rules are not applied')
+  }
+  // `isBuiltIn` is true for the `/` location of the catch-all server, which belongs to no Ingress.
+  if (installed === undefined && !context.isBuiltIn) {
+    if (wouldBlock) context.deny(modsecuritySnippet, missingModuleMessages.modsecurity)
+    else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
+  }
 }
 
 /**

@@ -26,12 +26,13 @@ import type { ProxyTls } from '../model/server.ts'
 import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 import { requireKnownVariables } from './variables.ts'
 
-// The fields of the definitions below (read/model/annotation.ts describes the rest):
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
 // - `invalid`: the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or `deny` its paths with 503.
-// - `access`: whether the command `kubewire diff` can simulate how a change affects who is admitted.
-// - `protective`: the annotation restricts access, so a malformed value must not be ignored.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
 // - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
-// - `fallback`: a description of the default. `tier`: a ranking from 1 (common) to 3 (rare), with no effect.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const common = { group: 'proxy', scope: 'ingress', invalid: 'ignore' } as const
 
 const proxySslSecret = defineAnnotation({

@@ -1,13 +1,12 @@
-// Parses and renders the annotations `proxy-*` and `client-body-buffer-size`: timeouts, buffers, retries and header
-// rewriting between nginx and the backend. Their defaults come from the ConfigMap. generate/nginx-conf/inherit.ts later
-// writes the directives that equal those defaults only once, in the `http` block.
+// Parses the annotations `proxy-*` and `client-body-buffer-size`: timeouts, buffers, retries and header rewriting
+// between nginx and the backend. Their defaults come from the ConfigMap. proxy-render.ts builds the directives, and
+// generate/nginx-conf/inherit.ts later writes those that equal the defaults only once, in the `http` block.
 //
 // With dynamic routing, routes with equal directives share one named location. Settings that Lua applies from its
 // routing table instead ("route data") need no separate location, and change without a reload.
 // Source: ingress-nginx 1.15 annotations/proxy, annotations/clientbodybuffersize.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   argumentPair,
   bodySize as bodySizeValue,
@@ -17,7 +16,6 @@ import {
   memorySize,
   oneOf,
   onOff,
-  parseNginxArguments,
   textMatching,
   url,
   type ValueParser,
@@ -36,34 +34,15 @@ import {
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { canUseRouteData } from './as-data.ts'
-import { backendProtocolFamily, type UpstreamSettings } from './backend-protocol.ts'
+import { backendProtocolFamily } from './backend-protocol.ts'
+import {
+  type ProxyAnnotations,
+  renderGrpcTimeouts,
+  renderProxy,
+  renderProxyRedirect,
+  renderRequestBodySizes,
+} from './proxy-render.ts'
 import { requireKnownVariables } from './variables.ts'
-
-/**
- * The proxy settings of a location, with defaults applied. Timeouts are in seconds, and sizes in nginx syntax, such as
- * `8k`.
- */
-export interface ProxyAnnotations {
-  readonly connectTimeout: number
-  readonly sendTimeout: number
-  readonly readTimeout: number
-  readonly bodySize: string
-  readonly clientBodyBufferSize: string
-  readonly buffering: 'on' | 'off'
-  readonly buffersNumber: number
-  readonly bufferSize: string
-  readonly busyBuffersSize: string
-  readonly maxTempFileSize: string
-  readonly requestBuffering: 'on' | 'off'
-  readonly httpVersion: '1.0' | '1.1'
-  readonly cookieDomain: string
-  readonly cookiePath: string
-  readonly nextUpstream: string
-  readonly nextUpstreamTimeout: number
-  readonly nextUpstreamTries: number
-  readonly redirectFrom: string
-  readonly redirectTo: string
-}
 
 const retryConditions =
   'error|timeout|invalid_header|http_500|http_502|http_503|http_504|http_403|http_404|http_429|non_idempotent|off'
@@ -85,8 +64,7 @@ function proxyAnnotation<T>(
   name: string,
   value: ValueParser<T>,
   summary: string,
-  tier: 1 | 2 | 3,
-  risk: RiskLevel = 'Low',
+  { tier, risk = 'Low' }: { readonly tier: 1 | 2 | 3; readonly risk?: RiskLevel },
 ): Annotation<T> {
   const fallback = 'the ConfigMap value'
   return defineAnnotation({
@@ -114,97 +92,94 @@ const withExtensionRef = <T>(annotation: Annotation<T>): Annotation<T> => ({
 })
 
 const connectTimeout = defineAnnotation({
-  ...proxyAnnotation('proxy-connect-timeout', integer, 'seconds to connect to the backend', 1),
+  ...proxyAnnotation('proxy-connect-timeout', integer, 'seconds to connect to the backend', { tier: 1 }),
   gatewayApi: gatewayTimeout,
 })
 const sendTimeout = defineAnnotation({
-  ...proxyAnnotation('proxy-send-timeout', integer, 'seconds between two writes to the backend', 1),
+  ...proxyAnnotation('proxy-send-timeout', integer, 'seconds between two writes to the backend', { tier: 1 }),
   gatewayApi: gatewayTimeout,
 })
 const readTimeout = defineAnnotation({
-  ...proxyAnnotation('proxy-read-timeout', integer, 'seconds between two reads from the backend', 1),
+  ...proxyAnnotation('proxy-read-timeout', integer, 'seconds between two reads from the backend', { tier: 1 }),
   gatewayApi: gatewayTimeout,
 })
 const bodySize = withExtensionRef(
-  proxyAnnotation('proxy-body-size', bodySizeValue, 'largest request body; 0 is no limit', 1, 'Medium'),
+  proxyAnnotation('proxy-body-size', bodySizeValue, 'largest request body; 0 is no limit', { tier: 1, risk: 'Medium' }),
 )
 const clientBodyBufferSize = withExtensionRef({
-  ...proxyAnnotation('client-body-buffer-size', memorySize, 'part of a request body that stays in memory', 2),
+  ...proxyAnnotation('client-body-buffer-size', memorySize, 'part of a request body that stays in memory', { tier: 2 }),
   invalid: 'refuse',
 })
-const buffering = withExtensionRef(proxyAnnotation('proxy-buffering', onOff, 'buffers backend responses', 1))
+const buffering = withExtensionRef(proxyAnnotation('proxy-buffering', onOff, 'buffers backend responses', { tier: 1 }))
 const buffersNumber = withExtensionRef(
-  proxyAnnotation('proxy-buffers-number', integerFrom(2), 'number of buffers for a response', 2),
+  proxyAnnotation('proxy-buffers-number', integerFrom(2), 'number of buffers for a response', { tier: 2 }),
 )
 const bufferSize = withExtensionRef(
   proxyAnnotation(
     'proxy-buffer-size',
     memorySize,
     'size of one response buffer, which must hold the response headers',
-    1,
+    { tier: 1 },
   ),
 )
-const busyBuffersSize = proxyAnnotation(
-  'proxy-busy-buffers-size',
-  memorySize,
-  'part of the buffers that may be busy',
-  3,
-)
+const busyBuffersSize = proxyAnnotation('proxy-busy-buffers-size', memorySize, 'part of the buffers that may be busy', {
+  tier: 3,
+})
 const maxTempFileSize = proxyAnnotation(
   'proxy-max-temp-file-size',
   memorySize,
   'largest temporary file of a response',
-  2,
+  { tier: 2 },
 )
 const requestBuffering = withExtensionRef(
-  proxyAnnotation('proxy-request-buffering', onOff, 'reads a request body before sending it', 1),
+  proxyAnnotation('proxy-request-buffering', onOff, 'reads a request body before sending it', { tier: 1 }),
 )
-const httpVersion = proxyAnnotation('proxy-http-version', oneOf(['1.0', '1.1']), 'HTTP version to the backend', 2)
+const httpVersion = proxyAnnotation('proxy-http-version', oneOf(['1.0', '1.1']), 'HTTP version to the backend', {
+  tier: 2,
+})
 const cookieDomain = proxyAnnotation(
   'proxy-cookie-domain',
   offOrArgumentPair('A-Za-z0-9\\-._~/:'),
   'rewrites Domain of cookies: off, or from and to',
-  2,
-  'Medium',
+  { tier: 2, risk: 'Medium' },
 )
 const cookiePath = proxyAnnotation(
   'proxy-cookie-path',
   offOrArgumentPair('A-Za-z0-9\\-._~/:,?&='),
   'rewrites Path of cookies: off, or from and to',
-  2,
-  'Medium',
+  { tier: 2, risk: 'Medium' },
 )
 const nextUpstream = defineAnnotation({
   ...proxyAnnotation(
     'proxy-next-upstream',
     textMatching(new RegExp(`^(?:(?:${retryConditions}) ?)+$`), 'conditions of proxy_next_upstream'),
     'when another endpoint is tried',
-    2,
-    'Medium',
+    { tier: 2, risk: 'Medium' },
   ),
   gatewayApi: 'HTTPRoute: retry',
 })
 const nextUpstreamTimeout = defineAnnotation({
-  ...proxyAnnotation('proxy-next-upstream-timeout', integer, 'time limit for trying further endpoints, in seconds', 3),
+  ...proxyAnnotation('proxy-next-upstream-timeout', integer, 'time limit for trying further endpoints, in seconds', {
+    tier: 3,
+  }),
   gatewayApi: 'HTTPRoute: retry',
 })
 const nextUpstreamTries = defineAnnotation({
-  ...proxyAnnotation(
-    'proxy-next-upstream-tries',
-    integer,
-    'maximum number of tries; 0 and numbers above 32 mean 32',
-    2,
-  ),
+  ...proxyAnnotation('proxy-next-upstream-tries', integer, 'maximum number of tries; 0 and numbers above 32 mean 32', {
+    tier: 2,
+  }),
   gatewayApi: 'HTTPRoute: retry',
 })
 const redirectFrom = proxyAnnotation(
   'proxy-redirect-from',
   url,
   'text to replace in Location and Refresh headers of the backend',
-  2,
-  'Medium',
+  { tier: 2, risk: 'Medium' },
 )
-const redirectTo = proxyAnnotation('proxy-redirect-to', url, 'replacement for proxy-redirect-from', 2, 'Medium')
+const redirectTo = proxyAnnotation('proxy-redirect-to', url, 'replacement for proxy-redirect-from', {
+  tier: 2,
+  risk: 'Medium',
+})
 
 /**
  * The family (group of related annotations) for proxy settings. `resolve` computes the settings of an Ingress, and
@@ -345,74 +320,6 @@ function whyBufferSizesInvalid({
   return tempFileBytes > 0 && tempFileBytes < bufferBytes
     ? `expected a proxy-max-temp-file-size of 0 or at least ${bufferSize}`
     : undefined
-}
-
-/** Renders the request body directives. The internal auth location uses them too. */
-export function renderRequestBodySizes(value: ProxyAnnotations): ConfigNode[] {
-  return [
-    directive('client_max_body_size', literal(value.bodySize)),
-    directive('client_body_buffer_size', literal(value.clientBodyBufferSize)),
-  ]
-}
-
-function renderProxy(value: ProxyAnnotations): ConfigNode[] {
-  return [
-    directive('proxy_connect_timeout', `${value.connectTimeout}s`),
-    directive('proxy_send_timeout', `${value.sendTimeout}s`),
-    directive('proxy_read_timeout', `${value.readTimeout}s`),
-    ...renderResponseBuffers(value),
-    directive('proxy_max_temp_file_size', literal(value.maxTempFileSize)),
-    directive('proxy_request_buffering', value.requestBuffering),
-    directive('proxy_http_version', value.httpVersion),
-    directive('proxy_cookie_domain', ...(parseNginxArguments(value.cookieDomain) ?? ['off']).map(interpolated)),
-    directive('proxy_cookie_path', ...(parseNginxArguments(value.cookiePath) ?? ['off']).map(interpolated)),
-    directive('proxy_next_upstream', ...value.nextUpstream.split(' ').map(literal)),
-    directive('proxy_next_upstream_timeout', value.nextUpstreamTimeout),
-    directive('proxy_next_upstream_tries', value.nextUpstreamTries),
-  ]
-}
-
-/** Renders the response buffer directives. The internal auth location uses them too. */
-export function renderResponseBuffers(value: ProxyAnnotations): ConfigNode[] {
-  return [
-    directive('proxy_buffering', value.buffering),
-    directive('proxy_buffer_size', literal(value.bufferSize)),
-    directive('proxy_buffers', value.buffersNumber, literal(value.bufferSize)),
-    ...(value.busyBuffersSize === '' ? [] : [directive('proxy_busy_buffers_size', literal(value.busyBuffersSize))]),
-  ]
-}
-
-function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
-  return [
-    directive('grpc_connect_timeout', `${value.connectTimeout}s`),
-    directive('grpc_send_timeout', `${value.sendTimeout}s`),
-    directive('grpc_read_timeout', `${value.readTimeout}s`),
-  ]
-}
-
-/**
- * Renders `proxy_redirect`. nginx derives the value `default` from the preceding `proxy_pass`, and allows it only if
- * that directive has no variables. For a `proxy_pass` with a variable, the equivalent of `default` is written out.
- *
- * @param hasConstantPass - true with Lua, where the upstream is always `upstream_balancer`. Without Lua, it is
- * `$proxy_upstream_name`.
- */
-function renderProxyRedirect(
-  { redirectFrom: from, redirectTo: to }: ProxyAnnotations,
-  { protocol }: UpstreamSettings,
-  hasConstantPass: boolean,
-): ConfigNode[] {
-  // COMPAT: if `proxy-redirect-from` has a text but `proxy-redirect-to` is `off`, ingress-nginx writes no directive, so
-  // nginx's default applies (nginx.tmpl, ProxyRedirectTo).
-  const isDefault = from === 'default' || (from !== 'off' && to === 'off')
-  if (isDefault && !hasConstantPass) {
-    return [directive('proxy_redirect', interpolated('$scheme://$proxy_upstream_name/'), '/')]
-  }
-  // nginx accepts `default` only for the backend protocols HTTP and HTTPS. AUTO_HTTP has the variable `$scheme` in its
-  // `proxy_pass`, and the other protocols do not use `proxy_pass`.
-  if (isDefault) return [directive('proxy_redirect', /^HTTPS?$/.test(protocol) ? 'default' : 'off')]
-  if (from === 'off') return [directive('proxy_redirect', 'off')]
-  return [directive('proxy_redirect', interpolated(from), interpolated(to))]
 }
 
 function nonNegativeOr(value: number | undefined, fallback: number): number {

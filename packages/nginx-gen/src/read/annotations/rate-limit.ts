@@ -3,7 +3,8 @@
 //
 // - With a server block per host, it gets its own nginx zones.
 // - With dynamic routing (`hasRouteData`), Lua looks up each request in a routing table, and Ingresses with equal
-//   limits share a location and its zones. Each prefixes its keys with its own id, which `markPerRoute` puts in the table.
+//   limits share a location and its zones. Each prefixes its keys with its own id, which `markPerRoute` puts in
+//   the table.
 //
 // `at` places directives in a section of the location, and `inHttp` in the `http` block.
 // Source: ingress-nginx 1.15 annotations/ratelimit, template buildRateLimit*.
@@ -40,12 +41,13 @@ export interface RateLimit {
   readonly rateAfter: number
 }
 
-// In the definitions below:
-// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
-// - `protective` marks an annotation that restricts access, so that a malformed value must not be ignored.
-// - `access` says whether a change can affect who is admitted, and whether the command `kubewire diff` can simulate it.
-// - `fallback` describes the default, and `tier` ranks the annotation from 1 (common) to 3 (rare).
-// - `risk` is compared with the ConfigMap's `annotations-risk-level`.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const common = { group: 'limits', scope: 'location', risk: 'Low' } as const
 
 const limitConnections = defineAnnotation({
@@ -154,18 +156,14 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
   }),
   render: (value, context) => {
     const { settings, hasRouteData: isZoneShared = false } = context
-    const keyVariable = settings['limit-conn-zone-variable']
-    const limitsId = limitsIdOf(value, { keyVariable, isZoneShared })
-    const isCountedByLua = luaCountsConnections(context)
-    const luaLimit = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
-    const nginxLimits = isCountedByLua ? { ...value, connections: 0 } : value
-    const limits = renderLimits(nginxLimits, limitsId)
-    const zones = renderZones(nginxLimits, limitsId, { keyVariable, isZoneShared })
-    if (zones.length === 0) return [...luaLimit, at('limits', ...limits)]
-    const setOwner = isZoneShared
-      ? [directive('set', '$limit_owner', markPerRoute('route_limit', literal(value.id)))]
-      : []
-    return [...luaLimit, at('limits', ...setOwner, ...limits), inHttp(...zones)]
+    const zoneOptions: ZoneOptions = { keyVariable: settings['limit-conn-zone-variable'], isZoneShared }
+    const limitsId = limitsIdOf(value, zoneOptions)
+    if (!luaCountsConnections(context)) return renderNginxLimits(value, limitsId, zoneOptions)
+    // Lua limits the connections, and nginx enforces the other limits.
+    return [
+      ...renderLuaConnectionLimit(value, limitsId, settings),
+      ...renderNginxLimits({ ...value, connections: 0 }, limitsId, zoneOptions),
+    ]
   },
 }
 
@@ -208,13 +206,13 @@ export function luaCountsConnections(context: RenderContext): boolean {
  * would skip it.
  */
 function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: Settings): readonly PlacedOutput[] {
-  const owner = markPerRoute('route_limit', literal(value.id))
+  const ingressId = markPerRoute('route_limit', literal(value.id))
   const text = list(
     ' ',
     value.connections,
     settings['limit-conn-status-code'],
     `$unlimited_${limitsId}`,
-    owner,
+    ingressId,
     '$remote_addr',
   )
   return [
@@ -227,6 +225,22 @@ function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: 
 function renderAllowlistGeo(limitsId: string, ranges: readonly string[]): ConfigNode {
   const entries = ranges.map((range) => directive(range, '1'))
   return block('geo', ['$remote_addr', `$unlimited_${limitsId}`], [directive('default', '0'), ...entries])
+}
+
+/**
+ * Renders the limits that nginx itself enforces. `limit-rps: 10`, with a zone for this Ingress alone, gives in outline:
+ *
+ *     limit_req_zone $limit_ID zone=rps_ID:5m rate=10r/s;   # in `http`
+ *     limit_req zone=rps_ID burst=50 nodelay;               # in the location
+ */
+function renderNginxLimits(value: RateLimit, limitsId: string, zoneOptions: ZoneOptions): readonly PlacedOutput[] {
+  const limits = renderLimits(value, limitsId)
+  const zones = renderZones(value, limitsId, zoneOptions)
+  if (zones.length === 0) return [at('limits', ...limits)]
+  const setIngressId = zoneOptions.isZoneShared
+    ? [directive('set', '$limit_owner', markPerRoute('route_limit', literal(value.id)))]
+    : []
+  return [at('limits', ...setIngressId, ...limits), inHttp(...zones)]
 }
 
 /** The largest value that `limit_conn` accepts. */

@@ -26,10 +26,12 @@ const target: ValueParser<string> = {
   unvalidated: nginxArgument,
 }
 
-// In the definitions below, `invalid: 'refuse'` means that a malformed value rejects the whole Ingress, and `fallback`
-// documents the default. `access` is `harmless` if a change cannot affect who is admitted, and `simulated` if it can
-// and the command `kubewire diff` shows how. `tier` ranks usage from 1 (common) to 3 (rare). An empty `gatewayApi`
-// means that the Gateway API has no equivalent.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const permanentRedirect = defineAnnotation({
   names: ['permanent-redirect'],
   access: 'simulated',
@@ -132,7 +134,7 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
     if (value.relative && !settings['relative-redirects'])
       placed.push(at('response', directive('absolute_redirect', 'off')))
     if (value.target !== undefined)
-      // If Lua does the routing, `markPerRoute` passes the URL in `$route_redirect`, so that changing it needs no reload.
+      // With dynamic routing, Lua supplies the URL in `$route_redirect`, so that changing it needs no reload.
       placed.push(
         at('return', directive('return', value.code, markPerRoute('route_redirect', interpolated(value.target)))),
       )

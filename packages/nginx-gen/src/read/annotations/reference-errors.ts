@@ -1,11 +1,12 @@
 // Builds the errors that annotation families report when the Secret or ConfigMap that an annotation names cannot be
 // used.
+
 import type { AnnotationFault } from '../model/annotation.ts'
 
 /**
  * Returns the error for an object that does not exist.
  *
- * @param written - the name as it is written in the annotation
+ * @param nameAsWritten - the name as it is written in the annotation
  */
 export function missingObjectError(
   kind: string,

@@ -28,12 +28,12 @@ export interface Rewrite {
   readonly forwardedPrefix: string | undefined
 }
 
-// In the definitions below:
-// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
-// - `access` is `harmless` if a change cannot affect who is admitted. It is `simulated` if it can, and the command
-//   `kubewire diff`, which compares two versions of the manifests, shows the effect by simulating requests.
-// - `fallback` describes the default, and `tier` ranks the annotation from common (1) to rare (3).
-// - `gatewayApi` describes the Gateway API equivalent. ingress-ts is the name of this controller.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const rewriteTarget = defineAnnotation({
   names: ['rewrite-target'],
   access: 'simulated',
@@ -127,23 +127,35 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     }
     const path = location.route.match === 'regex' ? location.route.path : location.route.rulePath
     if (value.target === undefined || value.target === path) return placed
-    // COMPAT: as in ingress-nginx (buildProxyPass), the pattern is not anchored. Named capture groups get generated
-    // names, so that they cannot shadow other nginx variables.
-    const pattern = `(?i)${withGeneratedGroupNames(path)}`
-    const target = interpolated(value.target)
-    // `markMatchedByRouter` and `markPerRoute` allow Lua to match the pattern and supply the new URI in `$route_uri`, so that
-    // both can change without a reload. An absolute URL must stay in nginx.conf: it turns the rewrite into a redirect,
-    // and nginx detects that when it parses the file.
-    const isAbsoluteUrl = /^(?:https?:\/\/|\$scheme)/.test(value.target)
-    const uri = isAbsoluteUrl ? target : markPerRoute('route_uri', target, pattern)
-    const matched = isAbsoluteUrl ? regex(pattern) : markMatchedByRouter(regex(pattern))
-    placed.push(at('rewrite', directive('rewrite', matched, uri, 'break')))
-    if (value.forwardedPrefix !== undefined) {
-      const prefix = interpolated(value.forwardedPrefix)
-      placed.push(requestHeader('X-Forwarded-Prefix', markPerRoute('route_prefix', prefix, pattern)))
-    }
+    placed.push(...renderRewrite(path, value.target, value.forwardedPrefix))
     return placed
   },
+}
+
+/**
+ * Renders `rewrite-target` and `x-forwarded-prefix`. The path `/api/(.*)` with the target `/$1` gives
+ * `rewrite "(?i)/api/(.*)" /$1 break`.
+ *
+ * With dynamic routing, in which Lua looks up each request in a routing table, the marked arguments move to that table,
+ * so that they can change without a reload. Lua then matches the pattern (`markMatchedByRouter`), fills its capture
+ * groups into each `markPerRoute` value, and supplies the results in `$route_uri` and `$route_prefix`.
+ */
+function renderRewrite(path: string, targetText: string, prefixText: string | undefined): readonly PlacedOutput[] {
+  // COMPAT: as in ingress-nginx (buildProxyPass), the pattern is not anchored. Named capture groups get generated
+  // names, so that they cannot shadow other nginx variables.
+  const pattern = `(?i)${withGeneratedGroupNames(path)}`
+  const target = interpolated(targetText)
+  // An absolute URL must stay in nginx.conf: it turns the rewrite into a redirect, and nginx detects that when it
+  // parses the file.
+  const isAbsoluteUrl = /^(?:https?:\/\/|\$scheme)/.test(targetText)
+  const uri = isAbsoluteUrl ? target : markPerRoute('route_uri', target, pattern)
+  const matched = isAbsoluteUrl ? regex(pattern) : markMatchedByRouter(regex(pattern))
+  const placed: PlacedOutput[] = [at('rewrite', directive('rewrite', matched, uri, 'break'))]
+  if (prefixText !== undefined) {
+    const prefix = interpolated(prefixText)
+    placed.push(requestHeader('X-Forwarded-Prefix', markPerRoute('route_prefix', prefix, pattern)))
+  }
+  return placed
 }
 
 /** Warns if cookie affinity would use a regex as the Path of its cookie. */

@@ -20,18 +20,20 @@ export interface ServerAnnotations {
   readonly passthrough: boolean
 }
 
-// In the definitions below:
-// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
-// - `access` says whether a change can affect who is admitted (`harmless` if not), and whether the command
-//   `kubewire diff` can show that with simulated requests. `protective` marks an annotation that restricts access.
-// - `unvalidated` is the parser for `--enable-annotation-validation=false`.
-// - `fallback` describes the default, and `tier` ranks the annotation from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const serverAlias = defineAnnotation({
   names: ['server-alias'],
   access: 'simulated',
   group: 'routing',
   scope: 'ingress',
   risk: 'High',
+  // `unvalidated` is the parser for `--enable-annotation-validation=false`.
   value: { ...listOf(serverName), unvalidated: listOf(textOrRegex) },
   invalid: 'refuse',
   fallback: 'no further names',

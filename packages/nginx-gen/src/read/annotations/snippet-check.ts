@@ -33,8 +33,8 @@ function findForbiddenDirective(tree: ConfigTree): string | undefined {
     const isUnixSocket = target?.kind !== 'list' && /unix:/i.test(target?.text ?? '')
     if (node.name.endsWith('_pass') && isUnixSocket) return `${node.name} to unix:`
     if (node.kind !== 'block') continue
-    // `isKeyValueBlock` is true for a block such as `map`, whose lines start with keys: there, `root` is not a directive. nginx
-    // still honours `include` in such a block, so that is checked separately.
+    // The lines of a block such as `map` start with keys, so `root` is not a directive there. nginx still
+    // honours `include` in such a block, so that is checked separately.
     const nested = isKeyValueBlock(node.name) ? undefined : findForbiddenDirective(node.children)
     if (nested !== undefined) return nested
     if (node.children.some((child) => 'name' in child && child.name === 'include')) return 'include'

@@ -15,11 +15,13 @@ export interface Snippets {
   readonly stream: string | undefined
 }
 
-// In the definitions below:
-// - `invalid: 'refuse'` rejects the whole Ingress if the value is malformed.
-// - `access: 'not-simulated'` means that a change may affect access in a way that `kubewire diff` cannot simulate.
-// - `protective` marks an annotation that can restrict access, and `tier` ranks from 1 (common) to 3 (rare).
-// - `fallback` describes the default, and `difference` how the behaviour differs from ingress-nginx.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation. So is `difference`, which says how the behaviour differs from ingress-nginx.
 const common = { group: 'other', risk: 'Critical', value: snippet, invalid: 'refuse', fallback: 'nothing' } as const
 
 const configurationSnippet = defineAnnotation({

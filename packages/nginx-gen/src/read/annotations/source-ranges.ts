@@ -17,10 +17,13 @@ export interface SourceRanges {
   readonly satisfy: 'any' | 'all' | undefined
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, or `deny` the Ingress's paths
-// with 503. `access: 'simulated'` means that a change can affect who is admitted, and that `kubewire diff` can simulate
-// it. `protective` marks an access restriction. `fallback` describes the default for the documentation, and `tier`
-// ranks usage from 1 (common) to 3 (rare). `risk` and `scope` are ingress-nginx's classifications.
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `deny` the Ingress's paths with 503.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `protective`: the annotation restricts access.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const allowlistSourceRange = defineAnnotation({
   names: ['allowlist-source-range', 'whitelist-source-range'],
   access: 'simulated',

@@ -21,9 +21,12 @@ export interface SslRedirect {
   readonly writesPort: boolean
 }
 
-// In the definitions below, `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` describes the
-// default. `access` is `simulated` if a change can affect who is admitted and `kubewire diff` shows how, or `harmless`
-// if it cannot affect that. `tier` ranks how common the annotation is, from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const sslRedirectAnnotation = defineAnnotation({
   names: ['ssl-redirect'],
   access: 'simulated',

@@ -8,10 +8,12 @@ import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation, inServer } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. `risk` is compared with the ConfigMap's `annotations-risk-level`, `fallback` describes the default,
-// and `tier` ranks the annotation from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const common = { group: 'other', scope: 'location', fallback: 'as in the ConfigMap' } as const
 
 const enable = defineAnnotation({

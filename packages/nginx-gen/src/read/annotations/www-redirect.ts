@@ -5,9 +5,12 @@ import { flag } from '../../language/values/values.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-// A malformed value rejects the whole Ingress (`invalid`). The redirect can affect which requests reach a backend, and
-// the command `kubewire diff` can simulate that effect (`access`). `fallback` and `summary` are texts for the
-// annotation reference, and `tier` ranks the annotation from 1 (common) to 3 (rare).
+// The fields of an annotation's definition (read/model/annotation.ts has all of them):
+// - `invalid`: the effect of a malformed value: `refuse` the whole Ingress.
+// - `access`: `harmless` if a change cannot affect who is admitted; otherwise, whether `kubewire diff` simulates it.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` (the default), `tier` (1 is common, 3 is rare) and `gatewayApi` (the Gateway API equivalent, or empty)
+//   are documentation.
 const fromToWwwRedirect = defineAnnotation({
   names: ['from-to-www-redirect'],
   access: 'simulated',

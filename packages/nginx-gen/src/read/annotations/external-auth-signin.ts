@@ -1,0 +1,66 @@
+// Renders the redirect to the sign-in page (`auth-signin`) that a client gets when the external auth service answers
+// 401. Used by external-auth-render.ts. In outline:
+//
+//     location /app { error_page 401 = @signin-HASH; }
+//     location @signin-HASH { internal; return 302 https://signin.example/?rd=REQUESTED_URL; }
+//
+// Source: ingress-nginx 1.15 template (auth location).
+
+import { type Argument, block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
+import { hasLua } from '../flags/form.ts'
+import { at, featureOf, inServer, type PlacedOutput, type RenderContext } from '../model/annotation.ts'
+import { hashWithoutRouteValues } from './as-data.ts'
+import { cors } from './cors.ts'
+import { renderCors } from './cors-render.ts'
+import { errorHandling } from './default-backend.ts'
+import { renderGlobalErrorPages } from './error-pages.ts'
+import { renderModsecurityOptOut } from './modsecurity.ts'
+
+/** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
+export function renderSignin(url: Argument, context: RenderContext): readonly PlacedOutput[] {
+  // `featureOf` returns the location's parsed annotations of one group, here those for CORS.
+  const corsSettings = featureOf(context.location.features, cors)
+  const children = [
+    directive('internal'),
+    ...renderModsecurityOptOut(context.settings, context.options),
+    directive('add_header', 'Set-Cookie', '$auth_cookie'),
+    ...(corsSettings === undefined ? [] : renderCors(corsSettings, context).location),
+    renderEscapedRequestUri(context),
+    directive('return', 302, url),
+  ]
+  // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
+  const hasCustomErrorPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
+  // Locations with equal settings get the same name, and so share one sign-in location.
+  const name = `@signin-${hashWithoutRouteValues(children)}`
+  // `at` places directives in a section of the protected location, and `inServer` in its server block.
+  return [
+    at(
+      'auth',
+      directive('error_page', 401, '=', literal(name)),
+      ...(hasCustomErrorPages ? [] : renderGlobalErrorPages(context.settings)),
+    ),
+    inServer(block('location', [literal(name)], children)),
+  ]
+}
+
+/**
+ * Appends the originally requested URL to the sign-in URL as a query parameter, unless that parameter is already
+ * present.
+ */
+export function signinUrl(signin: string, parameter: string): string {
+  const query = /\?(.*)$/.exec(signin)?.[1] ?? ''
+  const redirectParameter = `${parameter}=$pass_access_scheme://$http_host$escaped_request_uri`
+  if (query === '') return `${signin.replace(/\?$/, '')}?${redirectParameter}`
+  // COMPAT: a parameter without a value counts as absent (template.go buildAuthSignURL).
+  const pairsWithValue = query.split('&').filter((pair) => /=./.test(pair))
+  const hasParameter = pairsWithValue.some((pair) => pair.split('=')[0] === parameter)
+  return hasParameter ? signin : `${signin}&${redirectParameter}`
+}
+
+/**
+ * Sets `$escaped_request_uri` to the request URI, escaped for use as a query parameter. Without Lua it is not escaped.
+ */
+export function renderEscapedRequestUri({ options }: Pick<RenderContext, 'options'>): ConfigNode {
+  if (!hasLua(options)) return directive('set', '$escaped_request_uri', '$request_uri')
+  return directive('set_by_lua', '$escaped_request_uri', literal('return ngx.escape_uri(ngx.var.request_uri)'))
+}
