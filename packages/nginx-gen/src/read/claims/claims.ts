@@ -91,7 +91,7 @@ export function buildIngressClaimant(latest: Ingress, prefix: string, served: In
 /** Returns the claims of one version of an Ingress in the form in which ownership.ts compares them. */
 function ownershipClaims(ingress: Ingress, prefix: string): readonly HostClaim[] {
   const claims = listHostClaims(ingress, prefix)
-  // An ACME solver's claim of an exact host is marked as a challenge, which never makes it the owner of that host.
+  // An ACME solver's claim of an exact host is marked, so that it never makes the solver the owner of that host.
   if (isAcmeSolverIngress(ingress, prefix))
     return claims.map((claim) => ({ ...claim, isAcmeSolver: claim.match === 'exact' }))
   // Otherwise drop the wildcards of `spec.tls`, which only select the certificate for the Ingress's own hosts.

@@ -2,7 +2,7 @@
 // Ingresses. claims.ts does the same for Ingresses, and ownership.ts decides who may use a name that several objects
 // claim. A "claimant" is an object together with its claims.
 //
-// A "multi-tenant" Gateway accepts routes from other namespaces, as that of a platform team does (`isMultiTenant`).
+// A "multi-tenant" Gateway accepts routes from other namespaces, as that of a platform team does.
 
 import { groupBy } from '@kubewire/kube-model'
 import {
@@ -61,10 +61,10 @@ export function buildRouteClaimant(
     }),
   )
   // The namespaces of the route's Gateways and ListenerSets, which already receive its traffic.
-  const parents = new Set(
+  const parentNamespaces = new Set(
     listeners.flatMap((listener) => [listener.ref.namespace ?? '', listener.gateway.namespace ?? '']),
   )
-  return { ...buildClaimant(ref, object, claims), parentNamespaces: [...parents] }
+  return { ...buildClaimant(ref, object, claims), parentNamespaces: [...parentNamespaces] }
 }
 
 /**

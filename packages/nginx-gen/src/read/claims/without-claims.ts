@@ -1,7 +1,7 @@
 // Keeps Ingresses, Gateway API routes and listeners from serving host names that another namespace owns.
 //
 // A claim is an object's use of a host name, and ownership.ts decides which claims are rejected. A claim's `source` is
-// the kind of use, such as a rule, a canary's rule or an alias. Its `path` is the field, such as `spec.rules[0].host`.
+// the kind of use, such as a rule, a canary's rule or an alias.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'
