@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { detectNginxVersion } from '../../apps/ingress-ts/src/nginx/nginx-process.ts'
+import { detectNginxVersion } from '../../apps/ingress-ts/src/nginx/nginx-commands.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 import { startWorld, type World } from './world.ts'
 

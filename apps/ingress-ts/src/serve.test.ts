@@ -40,7 +40,8 @@ import { ingressFlags } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import { withoutConfigId } from './nginx/config-id.ts'
-import { findRunningNginx, killProcessGroup, waitForExit } from './nginx/running-nginx.ts'
+import { killProcessGroup, waitForExit } from './nginx/nginx-proc.ts'
+import { findRunningNginx } from './nginx/running-nginx.ts'
 import { serve } from './serve.ts'
 
 // These ports are below the ephemeral range.

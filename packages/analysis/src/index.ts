@@ -12,8 +12,11 @@ export type { ExplainOptions } from './engine/explain-context.ts'
 // What a change affects
 
 export { diff } from './diff/diff-all.ts'
-export { type DiffResult, diffDns, diffIngress, diffProxy } from './diff/diff.ts'
-export { type EffectChange, printChanges, type Witness } from './diff/report/effect.ts'
+export type { DiffResult } from './diff/diff-result.ts'
+export { diffDns, diffProxy } from './diff/diff.ts'
+export { diffIngress } from './diff/diff-ingress.ts'
+export type { EffectChange, Witness } from './diff/report/effect.ts'
+export { printChanges } from './diff/report/print-changes.ts'
 export type { NetworkDiff } from './diff/report/network-diff.ts'
 export { printDiff } from './diff/report/print-diff.ts'
 
@@ -36,7 +39,7 @@ export type { NodeDetails } from './trace/trace-on-node.ts'
 
 // Input and errors
 
-export type { Corefile } from './input/cluster-dns.ts'
+export type { Corefile } from './input/corefile-input.ts'
 export type { IngressOptions } from './input/ingress-input.ts'
 export type { Input, Skipped } from './input/input.ts'
 export type { ProxySettings } from './input/proxy-input.ts'

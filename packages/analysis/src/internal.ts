@@ -9,7 +9,7 @@ export {
   proxyConfigurationsInText,
 } from './audit/audit-ipvs.ts'
 export { auditVersions } from './audit/audit-versions.ts'
-export { comparableRecords, compareDns, type DnsCompareIo } from './compare/compare-dns.ts'
+export { compareDns, type DnsCompareIo } from './compare/compare-dns.ts'
 export { compareIngress } from './compare/compare-ingress.ts'
 export { compareProxy } from './compare/compare-proxy.ts'
 export type { Comparison } from './compare/comparison.ts'
@@ -20,6 +20,7 @@ export {
   printDistribution,
 } from './compare/packet-outcomes.ts'
 export { printComparison } from './compare/print-comparison.ts'
+export { comparableRecords } from './compare/print-records.ts'
 export { type EditedField, findEditedFields, findEditedValues } from './diff/edited-fields.ts'
 export { simulateKubectlApply } from './diff/overlay-objects.ts'
 export { diffSectionNames, failingSections } from './diff/report/network-diff.ts'
@@ -48,26 +49,14 @@ export { explainAnyPath } from './explain/isolation.ts'
 export { hasInternalLoadBalancer } from './input/access.ts'
 export { builtInApiVersions, helmApiVersions, isAnalysedKind } from './input/api-versions.ts'
 export { isAccessPolicy } from './input/attached-policies.ts'
-export {
-  type ClusterDns,
-  corefileOf,
-  createClusterDns,
-  forwardLookupZones,
-  plainDnsListener,
-} from './input/cluster-dns.ts'
+export { type ClusterDns, createClusterDns, forwardLookupZones, plainDnsListener } from './input/cluster-dns.ts'
 export { memoizeByIdentity } from './input/completeness.ts'
+export { corefileOf } from './input/corefile-input.ts'
 export { otherCreationOrders } from './input/creation-orders.ts'
 export { describeSkipped } from './input/describe-skipped.ts'
 export { digestOf, leafDigests, parseYamlOrKeepText } from './input/digest.ts'
 export { inferControllers, inferMainController } from './input/find-controller.ts'
-export {
-  gatewayRoutesOf,
-  routeManifest,
-  type ServedRule,
-  type ServedStream,
-  servedRules,
-  servedStreams,
-} from './input/gateway-input.ts'
+export { gatewayRoutesOf, routeManifest } from './input/gateway-input.ts'
 export { controllerFlagNames, optionsOfControllerFlags, translateInput } from './input/ingress-input.ts'
 export { isUnreadableInput } from './input/input.ts'
 export { nftOptionsOf, usesNftables } from './input/nft-input.ts'
@@ -75,6 +64,7 @@ export { podIndex } from './input/pod-index.ts'
 export { checkNodeName, localAddresses, proxyOptionsOf, selectedNodeOf } from './input/proxy-input.ts'
 export { missingSecrets, type SecretName } from './input/referenced-secrets.ts'
 export { selectInput, selectInputs } from './input/select-input.ts'
+export { type ServedRule, type ServedStream, servedRules, servedStreams } from './input/served-routes.ts'
 export { endpointSlicesOf, readyEndpoints } from './input/slices-of.ts'
 export { resolveOtherGateways } from './input/spec-gateways.ts'
 export { hostnamesInText, vendorRouteKinds } from './input/vendor-objects.ts'
@@ -95,8 +85,8 @@ export {
   type ProbeOptions,
 } from './probe/commands.ts'
 export { printProbeDiagnosis } from './probe/diagnose-probe.ts'
-export { printProbeScript } from './probe/observe.ts'
 export { assertSafeProbeRequest, planProbe } from './probe/plan-probe.ts'
+export { printProbeScript } from './probe/print-probe-script.ts'
 export { probe } from './probe/probe.ts'
 export { printJson } from './report/escape.ts'
 export {
@@ -107,8 +97,9 @@ export {
 } from './report/print-cases.ts'
 export { printConnections } from './snapshots/print-connections.ts'
 export { printRoutes } from './snapshots/print-routes.ts'
-export { explainGateway, printMatch, routeHints } from './trace/explain-gateway.ts'
+export { explainGateway, printMatch } from './trace/explain-gateway.ts'
 export { buildScenarioCluster } from './trace/fill-cluster.ts'
+export { routeHints } from './trace/hints/route-hints.ts'
 export { buildPacket, nodeForPacket } from './trace/packet-of.ts'
 export { resolveClientOrDestination } from './trace/resolve-client-or-destination.ts'
 export { explainLookupResult, type NameLookupResult, simulateLookup } from './trace/simulate-lookup.ts'

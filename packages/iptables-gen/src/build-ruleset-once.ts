@@ -4,7 +4,8 @@
 
 import { compareObjects, type Problem, refOf, type Service } from '@kubewire/kube-model'
 import { skippedObjectErrors } from '@kubewire/kube-model/internal'
-import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
+import { type BuiltRuleset, createRulesetBuilder } from './proxy/build-ruleset.ts'
+import type { ProxySnapshot } from './proxy/changed-inputs.ts'
 import type { ProxyOptions } from './proxy/options.ts'
 
 /**

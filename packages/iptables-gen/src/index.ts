@@ -10,13 +10,8 @@ export { type GeneratedRules, type GenerateRulesOptions, generateRules } from '.
 
 export { buildRuleset } from './build-ruleset-once.ts'
 export { type ProxyOptions, proxyOptions } from './proxy/options.ts'
-export {
-  type BuiltRuleset,
-  createRulesetBuilder,
-  type ProxySnapshot,
-  type RulesetBuilder,
-  type ServicesChanged,
-} from './proxy/build-ruleset.ts'
+export { type BuiltRuleset, createRulesetBuilder, type RulesetBuilder } from './proxy/build-ruleset.ts'
+export type { ProxySnapshot, ServicesChanged } from './proxy/changed-inputs.ts'
 export {
   chainNames,
   endpointChain,

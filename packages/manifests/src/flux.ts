@@ -5,8 +5,6 @@ import { createHash } from 'node:crypto'
 import { fieldsOf, isEmpty, listOf, nonEmptyFields, textOf, type UnvalidatedFields } from './fields.ts'
 import { escapeCommas, isRootPath, type ObjectLookup, type Release, type ReleaseOwner } from './release.ts'
 
-export { substituteVariables } from './flux-variables.ts' // MOVED
-
 /** Returns the release of a Flux Kustomization. `findObject` looks up the objects that it refers to. */
 export function translateFluxKustomization(
   { ref, namespace }: ReleaseOwner,

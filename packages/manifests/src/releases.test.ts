@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { matchesGlob } from './argo.ts'
-import { substituteVariables } from './flux.ts'
 import { findClusterDirectories } from './flux-clusters.ts'
+import { substituteVariables } from './flux-variables.ts'
 import { ReleaseQueue } from './release-queue.ts'
 import { parseReleases, translateToReleases } from './releases.ts'
 

@@ -1,12 +1,15 @@
 // The entry point `@kubewire/nginx-gen/gateway`: the options for Gateway API, request simulation, and the statuses,
 // Services and EndpointSlices that a Gateway controller writes to the cluster.
 
+export { planGatewaySlices } from './control/gateway/endpoint-slices.ts'
 export { protectionsOf } from './control/gateway/protections.ts'
-export { type InfrastructureWrite, planGatewayServices, planGatewaySlices } from './control/gateway/services.ts'
+export type { InfrastructureWrite } from './control/gateway/service-identity.ts'
+export { planGatewayServices } from './control/gateway/services.ts'
 export { planGatewayStatuses } from './control/status/gateway-status.ts'
 export type { MatchEntry } from './generate/routing/gateway-entry.ts'
-export { gatewayFaults, gatewayProblem, hasIngressHost } from './generate/routing/gateway-problems.ts'
+export { gatewayFaults, gatewayProblem } from './generate/routing/gateway-problems.ts'
 export { whyNoGateways } from './generate/routing/gateway-snippets.ts'
+export { hasIngressHost } from './generate/routing/ingress-hosts.ts'
 export { createRegexAudit, findRejectedObjects } from './legacy/gateway-rejected.ts'
 export { planRouteChange, type RouteIndex, snapshotOfHostnames } from './legacy/route-change.ts'
 export { toGatewayOptions } from './read/flags/from-flags.ts'

@@ -105,7 +105,8 @@ export { type ControllerOptions, defaultControllerOptions } from './read/flags/c
 export type { InstalledModules, ModsecurityFiles } from './read/flags/optional-modules.ts'
 export { imageModsecurity, imageModules } from './read/flags/image-modules.ts'
 export { checkIngressFlags, maxmindEditions } from './read/flags/check-flags.ts'
-export { type IngressFlags, type IngressFlagTable, ingressFlags } from './read/flags/flags.ts'
+export type { IngressFlags, IngressFlagTable } from './read/flags/flag-types.ts'
+export { ingressFlags } from './read/flags/flags.ts'
 export { controllerOptionFlags, controllerOptionsOfArgs, toControllerOptions } from './read/flags/from-flags.ts'
 export { createKeyMatcher, type KeyCrypto, type KeyMatcher } from './language/encoding/key-matcher.ts'
 
@@ -135,15 +136,11 @@ export {
   externalNames,
   type ResolveName,
 } from './generate/shared-memory/backends.ts'
-export {
-  type DataChange,
-  isEmptyChange,
-  type NginxState,
-  reloadReasons,
-} from './generate/shared-memory/changes.ts'
+export { type DataChange, isEmptyChange, type NginxState } from './generate/shared-memory/changes.ts'
+export { reloadReasons } from './generate/shared-memory/reload-causes.ts'
 export { inspectState } from './generate/shared-memory/inspect.ts'
 export { luaFiles } from './lua/manifest.ts'
-export { defaultSharedDicts, type LuaOptions } from './read/annotations/lua-directives.ts'
+export { defaultSharedDicts, type LuaOptions } from './read/annotations/lua-setup.ts'
 
 // Problem codes
 

@@ -1,8 +1,9 @@
 // The entry point `@kubewire/nginx-gen/internal`, for this repository's Ingress controller (ingress-ts) and for its
 // tools that analyse manifests without a cluster. These exports may change in any release.
 
-export { admitWithOwnershipCheck, strictPathError } from './control/admission/admit-ingress.ts'
+export { admitWithOwnershipCheck } from './control/admission/admit-ingress.ts'
 export { admitRoute } from './control/admission/admit-route.ts'
+export { strictPathError } from './control/admission/standalone-checks.ts'
 export { planClassFinalizers } from './control/gateway/finalizer.ts'
 export type { ClusterView, PipelineChange } from './control/graph/inputs.ts'
 export { Pipeline } from './control/pipeline/pipeline.ts'
@@ -29,12 +30,12 @@ export {
 export { addedEntries, allDynamicData } from './control/sync/pending.ts'
 export type { AcceptedChanges, ReloadRequest, SyncEffects, SyncReport } from './control/sync/sync-port.ts'
 export { Synchronizer } from './control/sync/synchronizer.ts'
-export { namesUnderWildcardAliases } from './generate/routing/listed-names.ts'
-export type { ReloadCause } from './generate/shared-memory/changes.ts'
+export { namesUnderWildcardAliases } from './generate/routing/alias-certificates.ts'
+export type { ReloadCause } from './generate/shared-memory/reload-causes.ts'
 export { readHostClaimants, translateCluster } from './generate/translate-cluster.ts'
 export { coreRulesDifferenceFor } from './language/values/core-rules.ts'
 export { bytesOf } from './language/values/values.ts'
-export { evaluateAddressLists } from './read/annotations/access-requirements.ts'
+export { evaluateAddressLists } from './read/annotations/address-lists.ts'
 export { gatewayEquivalentOf } from './read/annotations/registry.ts'
 export { type HostClaim, type HostClaimant, listHostClaims } from './read/claims/claims.ts'
 export { matchesHost } from './read/claims/name-pattern.ts'
@@ -47,7 +48,7 @@ export { expandWithSearchList, parseSearchList, type SearchList } from './read/d
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { compareIngresses } from './read/translate/select.ts'
 export { type Decision, decideRequest, isBuiltInBackend } from './simulate/decide.ts'
-export { isTakenByTlsPassthrough } from './simulate/gateway.ts'
+export { isTakenByTlsPassthrough } from './simulate/gateway-listener.ts'
 export { effectiveArgument, equivalentServerBlock } from './simulate/host-block.ts'
 export {
   type ControllerSimulation,

@@ -2,7 +2,7 @@
 // and deprecated functions that keep serving their last valid version.
 
 export { frozenSnapshot } from './control/quarantine/frozen-snapshot.ts'
-export type { Rejection } from './control/quarantine/isolate.ts'
+export type { Rejection } from './control/quarantine/match-error.ts'
 export {
   mainConfigMap,
   type SettingTexts,

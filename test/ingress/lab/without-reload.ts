@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { listWorkers } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
+import { listWorkers } from '../../../apps/ingress-ts/src/nginx/nginx-proc.ts'
 import { createRandom } from '../random-world.ts'
 import {
   exchange,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { planCorefile } from '../server/instance.ts'
+import { planCorefile } from '../config/plan-corefile.ts'
 import { chooseClientOptions, connectToApiServer } from './connect-access.ts'
 import { connectPlugins } from './connect-plugins.ts'
 

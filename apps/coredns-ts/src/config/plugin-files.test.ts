@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createDnsServer, plainPorts, queryOf, rrType } from '@kubewire/dns-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { planCorefile } from '../server/instance.ts'
+import { planCorefile } from './plan-corefile.ts'
 import { createPluginFiles } from './plugin-files.ts'
 
 const zone = (n) => `@ 60 IN SOA ns admin ${n} 60 60 60 60\n@ 60 IN A 192.0.2.${n}\n`

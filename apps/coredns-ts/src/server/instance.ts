@@ -18,8 +18,6 @@ import { createDaemonPorts } from './daemon-ports.ts'
 import { findStartErrors } from './find-start-errors.ts'
 import { haveAllPluginsSynced, pollUntilSynced } from './wait-for-sync.ts'
 
-export { hashPlans, planCorefile } from '../config/plan-corefile.ts' // MOVED
-
 /** One loaded Corefile with its running plugins. It has no listening sockets, because those outlive a reload. */
 export interface CorefileInstance {
   readonly server: DnsServer

@@ -22,11 +22,11 @@ import {
   rrType,
 } from '@kubewire/dns-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { planCorefile } from '../config/plan-corefile.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'
 import { createMetricStore } from '../metrics/metric-store.ts'
 import { InFlightQueries } from '../query/in-flight.ts'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
-import { planCorefile } from './instance.ts'
 import { checkBindAddresses, createDnsSockets } from './open-listeners.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createLog } from '@kubewire/daemon-kit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type CorefileInstance, hashPlans, planCorefile } from './instance.ts'
+import { hashPlans, planCorefile } from '../config/plan-corefile.ts'
+import type { CorefileInstance } from './instance.ts'
 import { createCorefileWatch } from './watch-corefile.ts'
 
 const block = (lines: string): string => `.:53 {\n${lines}\nwhoami\n}`

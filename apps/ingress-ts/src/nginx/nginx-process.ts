@@ -7,8 +7,6 @@ import { startProgram } from '@kubewire/daemon-kit/internal'
 import { baseArgs, type NginxCommand, type NginxTestError, testConfigFile } from './nginx-commands.ts'
 import { createReloadFailureCheck, hasWorker, killProcessGroup, listWorkers, waitForExit } from './nginx-proc.ts'
 
-export { detectNginxVersion } from './nginx-commands.ts' // MOVED
-
 /** How to run nginx. */
 export interface NginxOptions extends NginxCommand {
   readonly log: Log

@@ -7,9 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withConfigId } from './config-id.ts'
-import { createNginxProcess, detectNginxVersion } from './nginx-process.ts'
+import { detectNginxVersion } from './nginx-commands.ts'
+import { killProcessGroup, listWorkers, waitForExit } from './nginx-proc.ts'
+import { createNginxProcess } from './nginx-process.ts'
 import { createOldWorkerLimiter } from './old-workers.ts'
-import { findRunningNginx, killProcessGroup, listWorkers, waitForExit } from './running-nginx.ts'
+import { findRunningNginx } from './running-nginx.ts'
 
 // The code under test reads /proc.
 const it = test.runIf(process.platform === 'linux')

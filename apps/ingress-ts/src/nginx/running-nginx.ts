@@ -6,8 +6,6 @@ import { join } from 'node:path'
 import { fetchRunningConfigId, withoutConfigId } from './config-id.ts'
 import { listChildPids, listWorkers, readOrEmpty, readProcessTitle } from './nginx-proc.ts'
 
-export { killProcessGroup, listWorkers, waitForExit } from './nginx-proc.ts' // MOVED
-
 /** An nginx master process that uses the controller's run directory. */
 export interface RunningNginx {
   readonly pid: number

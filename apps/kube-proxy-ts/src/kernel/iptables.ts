@@ -21,8 +21,6 @@ import {
 } from './iptables-errors.ts'
 import { createPersistentProcess } from './persistent-process.ts'
 
-export { IptablesError, isLockError } from './iptables-errors.ts' // MOVED
-
 /** The kernel interface that a set of iptables programs uses. */
 export type IptablesVariant = 'nft' | 'legacy'
 

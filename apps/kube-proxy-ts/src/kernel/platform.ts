@@ -13,7 +13,8 @@ import {
   planSysctls,
 } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
-import { createIptables, type Iptables, isLockError } from './iptables.ts'
+import { createIptables, type Iptables } from './iptables.ts'
+import { isLockError } from './iptables-errors.ts'
 import { detectKubeletVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
 import { checkIptablesVersion, checkNftablesVersions } from './supported-versions.ts'

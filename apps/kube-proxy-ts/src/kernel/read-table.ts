@@ -5,7 +5,8 @@ import { readFile } from 'node:fs/promises'
 import { isResourceExhaustion } from '@kubewire/daemon-kit/internal'
 import { unprintedTables } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
-import { type Iptables, IptablesError, type IptablesVariant } from './iptables.ts'
+import type { Iptables, IptablesVariant } from './iptables.ts'
+import { IptablesError } from './iptables-errors.ts'
 
 /** The result of reading a table. An unreadable table may contain any rule, so it must never be treated as empty. */
 export type TableReadResult =

@@ -3,7 +3,7 @@
 // nothing.
 
 import { CommandError } from '@kubewire/daemon-kit'
-import { isLockError } from './iptables.ts'
+import { isLockError } from './iptables-errors.ts'
 
 /**
  * Rethrows an inconclusive error: the xtables lock was held, the program got SIGKILL, or it failed to run for a

@@ -18,7 +18,8 @@ import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input
 import { modeOverrideOf } from '../input/proxy-flags.ts'
 import { inputFlags, inputPathsOf, readInput } from '../input/read-input.ts'
 import { readFileOrStdin } from '../input/read-text.ts'
-import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
+import { type Output, writeStderrLines } from '../output/output.ts'
+import { reportProblems } from '../output/report-problems.ts'
 
 const flags = {
   ...inputFlags,

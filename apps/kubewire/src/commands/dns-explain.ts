@@ -8,7 +8,8 @@ import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, pluginFlags, readCorefileWithPlugins } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { reportTraceAndProblems, writeStderrLines } from '../output/output.ts'
+import { writeStderrLines } from '../output/output.ts'
+import { reportTraceAndProblems } from '../output/report-problems.ts'
 
 const flags = {
   ...inputFlags,

@@ -6,7 +6,7 @@ import { type CliCommand, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, pluginFlags, startDnsSimulation } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { reportWithoutFailing } from '../output/output.ts'
+import { reportWithoutFailing } from '../output/report-problems.ts'
 import { printTextOrJson, textOrJsonFlags } from '../output/text-or-json.ts'
 
 const flags = {

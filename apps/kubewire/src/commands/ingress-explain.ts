@@ -11,7 +11,8 @@ import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 import { readFileOrStdin } from '../input/read-text.ts'
-import { reportTraceAndProblems, writeStderrLines } from '../output/output.ts'
+import { writeStderrLines } from '../output/output.ts'
+import { reportTraceAndProblems } from '../output/report-problems.ts'
 
 const flags = {
   ...inputFlags,

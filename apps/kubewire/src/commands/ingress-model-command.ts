@@ -10,7 +10,7 @@ import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { reportWithoutFailing } from '../output/output.ts'
+import { reportWithoutFailing } from '../output/report-problems.ts'
 import { printTextOrJson, textOrJsonFlags } from '../output/text-or-json.ts'
 
 const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJsonFlags } as const

@@ -23,7 +23,8 @@ import { clusterFlags } from '../input/cluster-flags.ts'
 import { selectEnvironments, withEnvironmentFlags } from '../input/environment-values.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
+import { type Output, writeStderrLines } from '../output/output.ts'
+import { reportProblems } from '../output/report-problems.ts'
 import { version } from '../version.ts'
 
 const flags = {

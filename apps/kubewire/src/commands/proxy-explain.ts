@@ -8,7 +8,8 @@ import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
 import { nftablesLayoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { inputFlags, inputPathsOf, readInput } from '../input/read-input.ts'
 import { readFileOrStdin } from '../input/read-text.ts'
-import { reportTraceAndProblems, writeStderrLines } from '../output/output.ts'
+import { writeStderrLines } from '../output/output.ts'
+import { reportTraceAndProblems } from '../output/report-problems.ts'
 
 const flags = {
   ...inputFlags,

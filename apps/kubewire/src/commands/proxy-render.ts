@@ -9,7 +9,7 @@ import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { nftablesLayoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { reportWithoutFailing } from '../output/output.ts'
+import { reportWithoutFailing } from '../output/report-problems.ts'
 
 const flags = {
   ...inputFlags,

@@ -15,7 +15,8 @@ import type { DiffSides, SideFlagValues } from '../input/diff-sides.ts'
 import { withEnvironmentFlags } from '../input/environment-values.ts'
 import { directoryFlags } from '../input/read-input.ts'
 import { readSides } from '../input/read-sides.ts'
-import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
+import { type Output, writeStderrLines } from '../output/output.ts'
+import { reportProblems } from '../output/report-problems.ts'
 
 const diffOnlyFlags = {
   kustomize: {

@@ -5,7 +5,8 @@ import { type Comparison, printComparison } from '@kubewire/analysis/internal'
 import type { Problem } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { readFileOrStdin } from '../input/read-text.ts'
-import { type Output, reportWithoutFailing } from '../output/output.ts'
+import type { Output } from '../output/output.ts'
+import { reportWithoutFailing } from '../output/report-problems.ts'
 
 /** The flags of every `compare` command. */
 export const comparisonFlags = {

@@ -1,6 +1,7 @@
 import type { Explanation, Problem } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { type Output, reportProblems, reportTraceAndProblems } from './output.ts'
+import type { Output } from './output.ts'
+import { reportProblems, reportTraceAndProblems } from './report-problems.ts'
 
 function outputOf(isVerbose = false): Output & { readonly notes: string[]; readonly texts: string[] } {
   const notes: string[] = []

@@ -5,8 +5,6 @@ import { escapeLine } from '@kubewire/kube-model'
 import { readStream } from '../read-stream.ts'
 import { createProgressLine } from './progress.ts'
 
-export { reportProblems, reportTraceAndProblems, reportWithoutFailing } from './report-problems.ts' // MOVED
-
 /** A command's standard streams. Tests pass their own implementation. */
 export interface Output {
   /** Writes the command's result to standard output. */

@@ -1,7 +1,7 @@
 // The version sections of `kubewire audit`. They list the behaviour changes since the versions of ingress-nginx,
 // CoreDNS and kube-proxy that the cluster runs, limited to those that affect the input.
 
-import { corefileOf, mountedFiles } from '../input/cluster-dns.ts'
+import { corefileOf, mountedFiles } from '../input/corefile-input.ts'
 import { inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'

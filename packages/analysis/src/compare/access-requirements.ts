@@ -5,7 +5,7 @@
 // locations.
 
 import type { SimulatedRequest, SourceNode, Trace } from '@kubewire/nginx-gen'
-import type { AddressFilter } from '../diff/evaluate/answer.ts'
+import type { AddressFilter } from '../diff/evaluate/access-path.ts'
 import type { AuthRequirement } from '../engine/client.ts'
 import { directivesNamed, firstArgumentOf, subrequestUrl } from './config-lookup.ts'
 import type { BlockLevels } from './directives.ts'

@@ -5,15 +5,8 @@
 import { type Query, queryOf, type Reply, rcode, rrType } from '@kubewire/dns-core'
 import { parseCorefile } from '@kubewire/dns-core/corefile'
 import { InputError } from '../errors.ts'
-import {
-  type Corefile,
-  createClusterDns,
-  createParserEnvironment,
-  defaultCorefileName,
-  forwardLookupZones,
-  mountedFiles,
-  plainDnsListener,
-} from '../input/cluster-dns.ts'
+import { createClusterDns, forwardLookupZones, plainDnsListener } from '../input/cluster-dns.ts'
+import { type Corefile, createParserEnvironment, defaultCorefileName, mountedFiles } from '../input/corefile-input.ts'
 import type { Input } from '../input/input.ts'
 import { applicableVersionChanges, detectRunningVersions, printVersion } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
@@ -22,8 +15,6 @@ import { buildComparison, type Comparison, findServicesWithAssumedData, type Sam
 import { printReply } from './print-records.ts'
 import { dnsSampleQueries } from './sample-queries.ts'
 import type { SampleQuery } from './sample-query.ts'
-
-export { comparableRecords } from './print-records.ts' // MOVED
 
 /** The I/O that `compareDns` needs from its caller. */
 export interface DnsCompareIo {

@@ -17,15 +17,12 @@ import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import { classifyHost, type RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
-import { buildHostRequests, type HostRequests, serverSamples } from '../diff/samples/sample-requests.ts'
+import { serverSamples } from '../diff/samples/ingress-samples.ts'
+import { buildHostRequests, type HostRequests } from '../diff/samples/sample-requests.ts'
 import { sampleInternetAddress } from '../engine/client.ts'
 import { InputError } from '../errors.ts'
-import {
-  configMapNamed,
-  controllerConfigMaps,
-  type InferredController,
-  inferMainController,
-} from '../input/find-controller.ts'
+import { configMapNamed, controllerConfigMaps } from '../input/controller-config-map.ts'
+import { type InferredController, inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { findIngressVersionChanges } from '../versions/ingress-changes.ts'

@@ -17,9 +17,10 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
-import { type AccessAnswer, type AccessPath, notFoundAnswer } from '../diff/evaluate/answer.ts'
+import type { AccessPath } from '../diff/evaluate/access-path.ts'
+import { type AccessAnswer, notFoundAnswer } from '../diff/evaluate/answer.ts'
+import { answerWithoutBackend } from '../diff/evaluate/answer-without-backend.ts'
 import { backendTlsGuards } from '../diff/evaluate/protections.ts'
-import { answerWithoutBackend } from '../diff/evaluate/simulated-paths.ts'
 import {
   addressFilterOf,
   authRequirements,

@@ -3,7 +3,8 @@
 
 import type { SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import { ingressPathSample, type RuleSample } from '../diff/samples/sample-requests.ts'
+import { ingressPathSample } from '../diff/samples/ingress-samples.ts'
+import type { RuleSample } from '../diff/samples/sample-requests.ts'
 import { httpServersOf } from './read-nginx-conf.ts'
 
 /**

@@ -9,7 +9,7 @@
 // lists: `mayAffectAccess` for those that may affect access, and `harmless` for the rest. The report mentions both
 // under `notCompared`, but only `mayAffectAccess` sets `hasUncomparedChanges`.
 
-import type { Corefile } from '../input/cluster-dns.ts'
+import type { Corefile } from '../input/corefile-input.ts'
 import { printCountAndNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
@@ -19,7 +19,8 @@ import { brokenConnectionEntries } from './access/broken-connections.ts'
 import { networkPolicyEntries } from './access/connections.ts'
 import { type AccessEntry, changesInSection } from './access/entry.ts'
 import { externalPortEntries } from './access/ports.ts'
-import { compareRequests, requestAccessEntries } from './access/requests.ts'
+import { requestAccessEntries } from './access/request-entries.ts'
+import { compareRequests } from './access/requests.ts'
 import { diffDns, diffProxy } from './diff.ts'
 import { buildIngressDiff } from './diff-ingress.ts'
 import { type DiffResult, policiesNotCompared } from './diff-result.ts'

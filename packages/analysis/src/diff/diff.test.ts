@@ -14,7 +14,8 @@ import {
   routeRuleTo,
   service,
 } from '../testing/objects.ts'
-import { diffDns, diffIngress, diffProxy } from './diff.ts'
+import { diffDns, diffProxy } from './diff.ts'
+import { diffIngress } from './diff-ingress.ts'
 
 describe('diffIngress', () => {
   const sides = ['tea', 'milk'].map((name) => [

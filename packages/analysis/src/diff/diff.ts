@@ -2,16 +2,13 @@
 // revisions of a repository's manifests. They compare the DNS records or Service rules that the component derives from
 // the objects. `diff` in diff-all.ts combines them with the Ingress diff.
 
-import type { Corefile } from '../input/cluster-dns.ts'
+import type { Corefile } from '../input/corefile-input.ts'
 import { checkNodeName, type ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { buildDiffResult, type DiffResult } from './diff-result.ts'
 import { withStableAssumedAddresses } from './fields/assumed-addresses.ts'
 import { dnsChanges } from './fields/dns-effects.ts'
 import { proxyChanges } from './fields/proxy-effects.ts'
-
-export { buildIngressDiff, diffIngress } from './diff-ingress.ts' // MOVED
-export { type DiffResult, policiesNotCompared } from './diff-result.ts' // MOVED
 
 /**
  * Returns the DNS records that differ between two inputs. If `corefile` is given, both inputs use it. Otherwise each

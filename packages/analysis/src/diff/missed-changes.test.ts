@@ -5,11 +5,13 @@ import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
 import { printConfig, renderConfig } from '@kubewire/nginx-gen'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { corefileOf, createClusterDns } from '../input/cluster-dns.ts'
+import { createClusterDns } from '../input/cluster-dns.ts'
+import { corefileOf } from '../input/corefile-input.ts'
 import { inferMainController } from '../input/find-controller.ts'
 import { proxyOptionsOf } from '../input/proxy-input.ts'
 import { toInput } from '../input/to-input.ts'
-import { diffDns, diffIngress, diffProxy } from './diff.ts'
+import { diffDns, diffProxy } from './diff.ts'
+import { diffIngress } from './diff-ingress.ts'
 
 const choices = {
   backend: ['tea', 'milk', 'absent'],

@@ -3,12 +3,8 @@
 
 import type { Model } from '@kubewire/nginx-gen'
 import { memoizeByIdentity } from '../input/completeness.ts'
-import {
-  describeAuthError,
-  findLoopingSignInUrl,
-  resolveAuthService,
-  runsIngressNginx,
-} from '../layers/external-auth.ts'
+import { describeAuthError, resolveAuthService, runsIngressNginx } from '../layers/external-auth.ts'
+import { findLoopingSignInUrl } from '../layers/sign-in-loop.ts'
 import type { RequestAccessControls } from './auth-requirements.ts'
 import { prepareSimulation } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'

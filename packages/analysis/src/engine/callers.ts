@@ -6,10 +6,11 @@
 
 import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { typicalDnsPod } from '../policy/network-policy.ts'
 import { buildCallees, type Callee, evaluatePolicyAccess, indexClientPods, type PolicyAccess } from './connections.ts'
-import { createExplainContext, type ExplainContext, peerOf } from './explain-context.ts'
+import { createExplainContext, type ExplainContext } from './explain-context.ts'
+import { peerOf } from './peers.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
 /** A group of clients that NetworkPolicy treats alike. */

@@ -5,8 +5,9 @@ import { toInput } from '../input/to-input.ts'
 import { deployment, endpointSlice, peer, pod, policy, service } from '../testing/objects.ts'
 import { buildCallees, dnsAndInternetCallees, evaluatePolicyAccess, indexClientPods } from './connections.ts'
 import { followConnection } from './diagnosis.ts'
-import { createExplainContext, peerOf, printPeer } from './explain-context.ts'
+import { createExplainContext } from './explain-context.ts'
 import { verdictOf } from './hop.ts'
+import { peerOf, printPeer } from './peers.ts'
 
 const name = fc.constantFrom('a', 'b', '')
 const peers = fc.array(

@@ -3,7 +3,8 @@
 // kube-proxy. A `FlowEnd` is one end of a connection, such as a Pod or an IP address.
 
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
-import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { declaredPorts } from '../input/pod-ports.ts'
 import { allMatch, type FlowEnd, typicalDnsPod } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { peerOf } from './peers.ts'

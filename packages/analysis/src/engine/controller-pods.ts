@@ -3,7 +3,8 @@
 
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '../input/completeness.ts'
-import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { commandArgsOf } from '../input/pod-ports.ts'
 import type { ExplainContext } from './explain-context.ts'
 
 const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''

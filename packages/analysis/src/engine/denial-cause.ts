@@ -2,7 +2,8 @@
 // (policy-hop.ts). `call` is the Service and port that the client connected to, if any.
 
 import { printRef, refOf } from '@kubewire/kube-model'
-import { findMisspeltLabel, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { findMisspeltLabel } from '../input/pod-index.ts'
 import {
   allMatch,
   type Direction,

@@ -5,8 +5,8 @@
 // the cluster domain with its final dot: `cluster.local.`.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
-import { corefileOf } from '../input/cluster-dns.ts'
-import type { KnownPod } from '../input/pod-index.ts'
+import { corefileOf } from '../input/corefile-input.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { similarServices } from '../input/similar-services.ts'
 import { withField } from './edit.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'

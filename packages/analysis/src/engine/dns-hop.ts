@@ -5,7 +5,7 @@
 // `clusterZone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Ip, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { usesClusterDns } from '../layers/pod-resolver.ts'
 import {
   corednsConfigMap,

@@ -4,7 +4,7 @@
 // A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 
 import type { Service } from '@kubewire/kube-model'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { endpointSlicesOf } from '../input/slices-of.ts'
 import { policyRulesOf, typicalDnsPod } from '../policy/network-policy.ts'
 import { labelsMatchingNoPod } from './dns-failures.ts'

@@ -5,7 +5,8 @@
 // `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
 
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
-import { declaredPorts, type KnownPod, probablyLacksPort } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { declaredPorts, probablyLacksPort } from '../input/pod-ports.ts'
 import { printLabels } from '../input/selector-miss.ts'
 import { runsSameProgram, splitSelectedPodsByPort } from '../input/stray-pods.ts'
 import { type Flow, policyRulesOf } from '../policy/network-policy.ts'

@@ -3,8 +3,8 @@
 // from a live cluster (`input.isCluster`). With `--probe`, it also makes the real connection.
 
 import { type ClusterSnapshot, type ObjectRef, printRef } from '@kubewire/kube-model'
-import type { Corefile } from '../input/cluster-dns.ts'
 import { completenessAdvice, hasAllOfKind } from '../input/completeness.ts'
+import type { Corefile } from '../input/corefile-input.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type PodIndex, podIndex } from '../input/pod-index.ts'
@@ -12,10 +12,6 @@ import type { ProxySettings } from '../input/proxy-input.ts'
 import { withAssumedSecrets } from '../input/referenced-secrets.ts'
 import { buildPolicyIndex, type PolicyIndex } from '../policy/policy-index.ts'
 import { type Arrival, failingHop, type Hop, type HopProblem, unknownHop } from './hop.ts'
-
-export { isExternalClient, isNodePeer, peerAt, peerOf, printPeer } from './peers.ts' // MOVED
-
-export { externalAddresses, externalDnsHostnames, findPortByNumber, servicesWithAddress } from './service-addresses.ts' // MOVED
 
 /** Options of `explain`. */
 export interface ExplainOptions {

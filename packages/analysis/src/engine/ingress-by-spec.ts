@@ -3,7 +3,7 @@
 // `default`. `rankHostMatch` is 0 for an exact host, higher for a weaker match, and undefined for none.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
-import { isAccessControlKey, vendorAnnotations } from '../input/vendor-objects.ts'
+import { isAccessControlKey, vendorAnnotations } from '../input/vendor-annotations.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { continueUnlessFailed, type Hop, passingHop, unknownHop } from './hop.ts'

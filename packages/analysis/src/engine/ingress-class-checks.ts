@@ -6,7 +6,8 @@
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import type { InferredController } from '../input/find-controller.ts'
-import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { commandArgsOf } from '../input/pod-ports.ts'
 import { findControllerPods } from './controller-pods.ts'
 import { withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'

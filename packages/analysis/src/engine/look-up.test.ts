@@ -5,7 +5,7 @@ import { configMap, deployment, node, object, pod, service } from '../testing/ob
 import { runningCluster } from '../testing/outcome.ts'
 import { createExplainContext } from './explain-context.ts'
 import { simulateDnsLookup } from './look-up.ts'
-import { resolveClients } from './read-question.ts'
+import { resolveClients } from './resolve-clients.ts'
 
 const base = [pod('shop/client', '10.1.0.2'), service('shop/web', { clusterIP: '10.96.0.5' })]
 const corefile = (text) => configMap('kube-system/coredns', { Corefile: text })

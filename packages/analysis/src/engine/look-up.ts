@@ -13,7 +13,8 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { InputError } from '../errors.ts'
-import { corefileOf, createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
+import { createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
+import { corefileOf } from '../input/corefile-input.ts'
 import { buildPodResolverConfig, usesClusterDns } from '../layers/pod-resolver.ts'
 import { expandSearchList } from '../layers/search-list.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { lint } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { deployment, endpointSlice, pod, service, withMetadata } from '../testing/objects.ts'
-import { describeUnreadyPod } from './no-backend.ts'
+import { describeUnreadyPod } from './pod-state.ts'
 
 const base = [pod('client', '10.1.0.2'), service('web')]
 const question = { from: 'pod/client', to: 'svc/web:80' }

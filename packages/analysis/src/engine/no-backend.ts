@@ -3,15 +3,14 @@
 
 import { type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { completenessAdvice } from '../input/completeness.ts'
-import { declaredPorts, type KnownPod, whyNoNamedPort } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { declaredPorts, whyNoNamedPort } from '../input/pod-ports.ts'
 import { findSelectorNearMatch, printLabels } from '../input/selector-miss.ts'
 import { endpointSlicesOf, readyEndpoints } from '../input/slices-of.ts'
 import { type CandidateFix, withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { failingHop, type Hop, unknownHop } from './hop.ts'
 import { describeUnreadyPod } from './pod-state.ts'
-
-export { describeUnreadyPod } from './pod-state.ts' // MOVED
 
 /**
  * Returns a failing hop (one step of the connection, with its verdict) that names the cause. The verdict is `unknown`

@@ -3,7 +3,7 @@
 
 import { memoizeByIdentity } from '../input/completeness.ts'
 import type { InferredController } from '../input/find-controller.ts'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { controllerWithSettings } from '../versions/ingress-changes.ts'
 import { applicableVersionChanges, detectRunningVersions } from '../versions/running-version.ts'
 import type { ExplainContext } from './explain-context.ts'

@@ -2,8 +2,9 @@
 // `pod` of the input, a Pod that is not in the input (`unseen`), or a plain `address`, such as that of a node.
 
 import { contains, type Ip, printRef } from '@kubewire/kube-model'
-import type { KnownPod } from '../input/pod-index.ts'
-import { type FlowEnd, privateNetworks } from '../policy/network-policy.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { privateNetworks } from '../policy/ip-block-coverage.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 
 /** Reports whether an address is in a private range, and so could belong to the cluster. */

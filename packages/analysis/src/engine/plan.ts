@@ -5,7 +5,7 @@
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { LoadBalancerScope } from '../input/access.ts'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import type { Direction, Flow, FlowEnd } from '../policy/network-policy.ts'
 import { combineAlternatives, combineTrafficShares, type Hop } from './hop.ts'
 import type { SimulatedLookup } from './look-up.ts'

@@ -1,7 +1,7 @@
 // Builds a narrow NetworkPolicy change that allows a denied connection. The `explain` command offers it as the fix.
 
 import type { Labels } from '@kubewire/kube-model'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import type { Direction, Flow, FlowEnd, NetworkPolicy, PolicyPeer } from '../policy/network-policy.ts'
 import { type CandidateFix, printFlowYaml, withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'

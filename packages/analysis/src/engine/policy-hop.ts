@@ -4,7 +4,8 @@
 
 import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
 import type { Direction, Flow, PolicyMatch } from '../policy/network-policy.ts'
-import { otherApiPolicyRef, type PolicyDecision } from '../policy/policy-index.ts'
+import type { PolicyDecision } from '../policy/policy-index.ts'
+import { otherApiPolicyRef } from '../policy/undecided-policies.ts'
 import { findDenialCause } from './denial-cause.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from './hop.ts'

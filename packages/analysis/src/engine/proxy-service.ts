@@ -8,7 +8,8 @@
 // `streams`, and is `undefined` if the port has no listener.
 
 import { printRef } from '@kubewire/kube-model'
-import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { commandArgsOf } from '../input/pod-ports.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './entry-points.ts'

@@ -2,15 +2,9 @@
 // To learn whether it really reaches the Service, a caller can simulate that request with `followPublishedHost`.
 import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '../input/completeness.ts'
-import {
-  backendRefsWithWeight,
-  gatewayRoutesOf,
-  routeManifest,
-  type ServedRule,
-  servedRules,
-  servedStreams,
-} from '../input/gateway-input.ts'
+import { gatewayRoutesOf, routeManifest } from '../input/gateway-input.ts'
 import type { Input } from '../input/input.ts'
+import { backendRefsWithWeight, type ServedRule, servedRules, servedStreams } from '../input/served-routes.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import { regexExample } from '../layers/regex-example.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'

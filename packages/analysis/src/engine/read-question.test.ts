@@ -3,8 +3,10 @@ import { ArgumentError } from '../errors.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { app, deployment, node, object, pod, withMetadata } from '../testing/objects.ts'
-import { createExplainContext, printPeer } from './explain-context.ts'
-import { parseConnectionTarget, resolveClients } from './read-question.ts'
+import { createExplainContext } from './explain-context.ts'
+import { printPeer } from './peers.ts'
+import { parseConnectionTarget } from './read-question.ts'
+import { resolveClients } from './resolve-clients.ts'
 
 const longest = `${'a'.repeat(63)}.`.repeat(3) + `${'a'.repeat(61)}.`
 

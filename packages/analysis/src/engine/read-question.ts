@@ -6,8 +6,6 @@ import { ArgumentError } from '../errors.ts'
 import { parseRequestArguments } from '../layers/http-request.ts'
 import { type Credential, parseCredentials } from './client.ts'
 
-export { resolveClients } from './resolve-clients.ts' // MOVED
-
 /** The connection that `explain` follows. */
 export interface Question {
   /** The destination: a URL, `HOST:PORT` or `svc/NAMESPACE/NAME[:PORT]`. The last two may end in `/udp` or `/sctp`. */

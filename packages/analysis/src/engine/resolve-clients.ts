@@ -4,7 +4,7 @@
 import { type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
 import { findObjectWithClosestName, printObjectName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'

@@ -4,7 +4,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
-import { backendRefsWithWeight } from '../input/gateway-input.ts'
+import { backendRefsWithWeight } from '../input/served-routes.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import type { ParentGateway } from './gateway-checks.ts'

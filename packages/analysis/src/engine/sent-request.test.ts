@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { app, gateway, ingress, object, route, service } from '../testing/objects.ts'
+import { buildEntryPoints } from './entry-points.ts'
 import { createExplainContext } from './explain-context.ts'
 import { buildWebRequest } from './proxy-service.ts'
 import { parseConnectionTarget } from './read-question.ts'
-import { buildEntryPoints } from './web-hops.ts'
 
 /** What Service `web` gets, as a URL. */
 function sent(objects, to) {

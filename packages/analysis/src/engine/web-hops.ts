@@ -22,10 +22,6 @@ import {
 import { findPortByNumber } from './service-addresses.ts'
 import { findFrontingService, type WebRequest } from './web-request.ts'
 
-export { buildEntryPoints } from './entry-points.ts' // MOVED
-
-export { checkVendorRoutes, possibleExactHostHop } from './unserved-host.ts' // MOVED
-
 /**
  * Follows a client that connects to a host name, not to a specific Service or Pod, as far as the controller. The path
  * leads through the controller's load balancer if it has one.

@@ -3,7 +3,7 @@
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import type { Credential } from './client.ts'
 import { findControllerServices } from './controller-pods.ts'
 import type { ExplainContext } from './explain-context.ts'

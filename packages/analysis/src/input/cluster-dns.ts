@@ -90,5 +90,3 @@ export function plainDnsListener(server: DnsServer): Listener {
 export function forwardLookupZones(server: DnsServer): readonly ListedZone[] {
   return listClusterZones(server).filter(({ zone }) => !/(?:^|\.)(?:in-addr|ip6)\.arpa\.$/.test(zone))
 }
-
-export { type Corefile, corefileOf, createParserEnvironment, defaultCorefileName, type MountedFiles, mountedFiles } from './corefile-input.ts' // MOVED

@@ -170,5 +170,3 @@ function readControllerArgs(object: KubeObject): readonly IngressOptions[] {
     return controllerOptionsOfArgs(argv.map((arg) => arg.replaceAll('$(POD_NAMESPACE)', namespace)))
   })
 }
-
-export { configMapNamed, controllerConfigMaps } from './controller-config-map.ts' // MOVED

@@ -92,5 +92,3 @@ export function unhandledParents(
     }
   })
 }
-
-export { backendRefsWithWeight, type ServedRule, type ServedStream, servedRules, servedStreams } from './served-routes.ts' // MOVED

@@ -86,6 +86,3 @@ export function findMisspeltLabel(selectorLabels: Labels, labels: Labels): strin
     .map((label) => label.join('='))
     .find((label) => isOneEditAway(label, text) && stem(label) !== stem(text))
 }
-
-export { type KnownPod } from './known-pods.ts' // MOVED
-export { commandArgsOf, declaredPorts, probablyLacksPort, whyNoNamedPort } from './pod-ports.ts' // MOVED

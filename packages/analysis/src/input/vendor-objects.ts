@@ -149,5 +149,3 @@ export function meshRouteFor(objects: readonly KubeObject[], { metadata }: Servi
   })
   return route && refOf(route)
 }
-
-export { isAccessControlKey, trafficAnnotations, vendorAnnotations } from './vendor-annotations.ts' // MOVED

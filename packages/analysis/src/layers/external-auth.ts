@@ -57,5 +57,3 @@ export function runsIngressNginx(objects: readonly KubeObject[]): boolean | unde
   if (images.some((image) => image.includes('ingress-ts'))) return false
   return images.some((image) => /ingress-nginx\/controller|nginx-ingress-controller/.test(image)) || undefined
 }
-
-export { findLoopingSignInUrl } from './sign-in-loop.ts' // MOVED

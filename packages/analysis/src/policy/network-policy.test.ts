@@ -1,6 +1,7 @@
 import { parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { matchPeers, matchPorts, policyRulesOf, privateNetworks, typicalDnsPod } from './network-policy.ts'
+import { privateNetworks } from './ip-block-coverage.ts'
+import { matchPeers, matchPorts, policyRulesOf, typicalDnsPod } from './network-policy.ts'
 
 const pod = (more = {}) => ({ namespace: 'shop', name: 'web', labels: { app: 'web' }, spec: {}, ...more })
 const podAt = (address, more) => ({ kind: 'pod', pod: pod(more), ip: parseIp(address) })

@@ -279,5 +279,3 @@ export const typicalDnsPod: KnownPod = {
   isAddressAssumed: true,
   isReady: true,
 }
-
-export { privateNetworks } from './ip-block-coverage.ts' // MOVED

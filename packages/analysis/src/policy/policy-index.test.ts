@@ -1,6 +1,7 @@
 import { parseIp, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { buildPolicyIndex, otherApiPolicyRef } from './policy-index.ts'
+import { buildPolicyIndex } from './policy-index.ts'
+import { otherApiPolicyRef } from './undecided-policies.ts'
 
 const object = (apiVersion, kind, key, spec, more) => {
   const [name, namespace] = key.split('/').reverse()

@@ -204,5 +204,3 @@ function buildPolicyEnvironment(input: Input, isComplete: boolean): PolicyEnviro
       : undefined,
   }
 }
-
-export { otherApiPolicyRef } from './undecided-policies.ts' // MOVED

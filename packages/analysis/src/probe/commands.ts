@@ -2,7 +2,7 @@
 // are argument lists that no shell parses; `printCommand` quotes them for display.
 
 import { escapeLine, joinHostPort } from '@kubewire/kube-model'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { quoteShellArg } from '../report/escape.ts'
 
 /** The timeout of one connection. The scripts enforce it themselves, so they end even if kubectl is killed. */

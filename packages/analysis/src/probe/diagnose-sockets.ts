@@ -6,7 +6,7 @@
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { failingHop, type Hop } from '../engine/hop.ts'
-import { declaredPorts } from '../input/pod-index.ts'
+import { declaredPorts } from '../input/pod-ports.ts'
 import { isLoopback, type ListeningSocket } from './parse-sockets.ts'
 import { backendPortSource, type ProbeBackend } from './plan-backends.ts'
 import type { ProbeReply } from './read-output.ts'

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { httpResponseOutput, pod, probeFakeCluster, scripts } from '../testing/fake-probe-cluster.ts'
 import { ingress, object } from '../testing/objects.ts'
 import { printCommand } from './commands.ts'
-import { printProbeScript } from './observe.ts'
+import { printProbeScript } from './print-probe-script.ts'
 import { createProbeSession } from './session.ts'
 
 const noShell = 'exec: "sh": executable file not found in $PATH'

@@ -5,7 +5,7 @@
 // A check is one DNS lookup, TCP connection or HTTP request. Its origin is where it runs: a Pod, or `here` for this
 // machine. A `ClientPath` holds the checks for one client's path to the backends.
 
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import type { ProbeCheck } from './commands.ts'
 import { type ObservedLookup, parseLookup } from './parse-lookup.ts'
 import type { ListeningSocket } from './parse-sockets.ts'
@@ -21,8 +21,6 @@ import {
 import { isSuccess, type ProbeReply, parseReply } from './read-output.ts'
 import { classifyRedirect, isSameRequest } from './redirects.ts'
 import type { ProbeSession } from './session.ts'
-
-export { printProbeScript } from './print-probe-script.ts' // MOVED
 
 /** A request or connection attempt, with its result. */
 export interface ProbeExchange {

@@ -10,20 +10,16 @@
 
 import { parseIp, quoteFound, type Service } from '@kubewire/kube-model'
 import { followConnection } from '../engine/diagnosis.ts'
-import {
-  createExplainContext,
-  type ExplainContext,
-  type ExplainOptions,
-  externalAddresses,
-} from '../engine/explain-context.ts'
+import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
 import type { ServiceCall, StepInputs } from '../engine/plan.ts'
 import { buildWebRequest } from '../engine/proxy-service.ts'
 import { type ConnectionTarget, parseConnectionTarget, type Question } from '../engine/read-question.ts'
+import { externalAddresses } from '../engine/service-addresses.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service-endpoints.ts'
 import { findFrontingService } from '../engine/web-request.ts'
 import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { meshSidecarNames, type ProbeCheck, type ProbeOptions, type ProbeSettings } from './commands.ts'
 import { type AnyStep, type ProbeBackend, planBackends, realPod } from './plan-backends.ts'

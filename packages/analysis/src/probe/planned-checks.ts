@@ -1,7 +1,7 @@
 // Derives the checks of `explain --probe` from its plan. A check is one DNS lookup, TCP connection or HTTP request, and
 // a `ClientPath` holds those of one client. Shared by observe.ts, which runs them, and by the script of `--dry-run`.
 
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import type { ProbeCheck } from './commands.ts'
 import type { ProbeBackend } from './plan-backends.ts'
 import type { ClientPath } from './plan-probe.ts'

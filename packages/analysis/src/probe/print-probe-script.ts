@@ -1,7 +1,7 @@
 // Prints the commands that `kubewire explain --probe` would run, for `--dry-run`. A check is one DNS lookup, TCP
 // connection or HTTP request. Its origin is where it runs: a Pod, or `here` for this machine.
 
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import {
   ephemeralContainerCommands,
   execCommand,

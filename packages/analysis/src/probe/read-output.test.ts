@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest'
-import { extractCheckOutput, parseLookup, parseReply, parseSockets } from './read-output.ts'
+import { parseLookup } from './parse-lookup.ts'
+import { parseSockets } from './parse-sockets.ts'
+import { extractCheckOutput, parseReply } from './read-output.ts'
 
 it.each([
   ['* connect to 192.0.2.1 port 80 failed: Connection refused\ncurl: (7) Failed to connect', 'refused'],

@@ -6,9 +6,6 @@
 // - `exit N` or `timed out`: how the program ended.
 // - `cut N`: N more bytes of the previous line were dropped.
 
-export { parseLookup } from './parse-lookup.ts' // MOVED
-export { parseSockets } from './parse-sockets.ts' // MOVED
-
 /** The result of one connection attempt. */
 export interface ProbeReply {
   /**

@@ -3,7 +3,8 @@
 
 import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
 import { failingHop, type Hop, unknownHop } from '../engine/hop.ts'
-import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { declaredPorts } from '../input/pod-ports.ts'
 import { checkTimeoutSeconds, type ProbeCheck } from './commands.ts'
 import type { ListeningSocket } from './parse-sockets.ts'
 import { isSuccess, type ProbeReply, printReply } from './read-output.ts'

@@ -3,7 +3,7 @@
 // could not be run. A "check" is one DNS lookup, TCP connection or HTTP request.
 
 import { printRef } from '@kubewire/kube-model'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import {
   ephemeralContainerCommands,
   execCommand,

@@ -2,7 +2,8 @@
 // `@kubewire/testing`.
 import { compareText } from '@kubewire/kube-model'
 import { buildCallees, evaluatePolicyAccess, indexClientPods, type PolicyAccess } from '../engine/connections.ts'
-import { createExplainContext, type ExplainOptions, peerOf } from '../engine/explain-context.ts'
+import { createExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
+import { peerOf } from '../engine/peers.ts'
 import type { Input } from '../input/input.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 

@@ -3,7 +3,8 @@
 
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 import { createExplainContext } from '../engine/explain-context.ts'
-import { type Corefile, corefileOf, createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
+import { createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
+import { type Corefile, corefileOf } from '../input/corefile-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/connection-end.ts'
 import type { Explained } from './explained.ts'

@@ -8,8 +8,6 @@ import { type Model, printOutcome, type SimulatedRequest } from '@kubewire/nginx
 import type { GatewayBranch, GatewayTrace, MatchEntry } from '@kubewire/nginx-gen/gateway'
 import { explainHttpOutcome } from '../layers/http-request.ts'
 
-export { routeHints } from './hints/route-hints.ts' // MOVED
-
 /**
  * Describes the listener, the matching rules, and the outcome for each weighted backend. `port` is the Gateway's port
  * that got the request, `rules` are the matching rules by precedence, and `others` are further Gateways that match.

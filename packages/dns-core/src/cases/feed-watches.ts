@@ -7,7 +7,7 @@ import type { ObjectSink } from '../chain/ports.ts'
 import type { WatchedKind, WatchedResource, WatchRequest } from '../kube/cluster-view.ts'
 import type { ZoneIndex } from '../kube/zone-index.ts'
 import { isOfResource, simulateWatchEvent } from '../server/plain-objects.ts'
-import { applyObject, isWatched, watchedObjects } from '../server/plain-ports.ts'
+import { applyObject, isWatched, watchedObjects } from '../server/watch-selection.ts'
 
 /** The watch of one kubernetes plugin: which objects it wants, and the index of DNS names that they are fed into. */
 export interface IndexWatch {

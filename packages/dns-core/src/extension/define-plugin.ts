@@ -5,8 +5,6 @@ import type { Arity, PluginDefinition } from '../chain/plugin-definition.ts'
 import { type PluginSpec, watchedResources } from './plugin-spec.ts'
 import { messageOf, startPlugin } from './start-plugin.ts'
 
-export type { PluginContext, PluginHandler, PluginPorts, PluginSpec } from './plugin-spec.ts' // MOVED
-
 /**
  * Defines a custom plugin. Pass the result in the `plugins` option of `createResolver`, `queryDns` or `serverPlans`, or
  * use it in an extension file. The plugin runs in each server block that has a directive with its name.

@@ -4,9 +4,9 @@
 
 import { reverseNameOf } from '../corefile/zones.ts'
 import { foldName, labelsOf, longestMatchingZone, type Name } from '../message/name.ts'
+import type { ChangedNames } from './apply-change.ts'
 import { addressOfPodLabel } from './pod-records.ts'
 import { addressOfReverseName } from './reverse.ts'
-import type { ChangedNames } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**

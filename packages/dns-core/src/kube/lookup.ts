@@ -20,8 +20,6 @@ import { findNameServers } from './name-servers.ts'
 import { addressOfReverseName, findPtrTargets } from './reverse.ts'
 import { clusterSoaRecord } from './soa.ts'
 
-export type { ZoneLookupContext } from './find-entries.ts' // MOVED
-
 /** The result of a lookup. `refused` is returned for AXFR and IXFR, which the transfer plugin handles. */
 export type ZoneLookupResult =
   | {

@@ -9,8 +9,6 @@ import type { ClusterPod, ClusterService, ClusterSlice } from './cluster-objects
 import { GroupedStore } from './grouped-store.ts'
 import type { Serials } from './serials.ts'
 
-export type { ChangedNames } from './apply-change.ts' // MOVED
-
 /** The cluster's Services, endpoints, Pods and Namespaces, indexed for DNS lookups. */
 export interface ZoneIndex {
   /** Applies a watch event. `nowMs` is the Unix time in milliseconds, from which the SOA serials are set. */

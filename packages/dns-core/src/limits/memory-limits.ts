@@ -4,8 +4,6 @@
 
 import { ByteBudget } from './byte-budget.ts'
 
-export { type BudgetShare, ByteBudget } from './byte-budget.ts' // MOVED
-
 /** How much memory, and how many connections, each part of a server may use. @beta */
 export interface MemoryLimits {
   /** The total for all `cache` plugins. */

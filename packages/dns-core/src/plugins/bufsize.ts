@@ -3,7 +3,7 @@
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { editReply, whenResolved } from '../message/outcome.ts'
 import { withMaxUdpSize } from '../message/query.ts'
-import { parseIntegerOrError } from './shared/zone-arguments.ts'
+import { parseIntegerOrError } from './shared/number-arguments.ts'
 
 /** The largest DNS message that fits the minimum IPv6 MTU: 1280 bytes, less 48 for the IPv6 and UDP headers. */
 const defaultBytes = 1232

@@ -6,7 +6,8 @@
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { parseDurationOrError, pathAtRoot, readDurationArgument } from './shared/zone-arguments.ts'
+import { parseDurationOrError, readDurationArgument } from './shared/number-arguments.ts'
+import { pathAtRoot } from './shared/zone-arguments.ts'
 
 /** Settings of the health plugin. */
 export interface HealthConfig {

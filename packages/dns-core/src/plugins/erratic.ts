@@ -8,7 +8,7 @@ import type { Query } from '../message/query.ts'
 import { addressRecord, type DnsRecord, nameRecord } from '../message/record.ts'
 import { rcode, rrClass, rrType } from '../message/record-types.ts'
 import { authoritativeReply } from '../message/reply.ts'
-import { readDurationWithoutPosition, readIntegerWithoutPosition } from './shared/zone-arguments.ts'
+import { readDurationWithoutPosition, readIntegerWithoutPosition } from './shared/number-arguments.ts'
 
 interface ErraticConfig {
   /** Every Nth query is dropped, starting with the first. Here and in `delayEvery`, 0 means never. */

@@ -13,7 +13,7 @@ import { compileGoRegexp, type GoRegexp, mustCompile } from '../go/regexp/go-reg
 import { foldName } from '../message/name.ts'
 import { whenResolved } from '../message/outcome.ts'
 import { rcode, typeName } from '../message/record-types.ts'
-import { readDurationArgument } from './shared/zone-arguments.ts'
+import { readDurationArgument } from './shared/number-arguments.ts'
 
 /** One `consolidate` line. */
 interface ConsolidateRule {

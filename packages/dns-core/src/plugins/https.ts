@@ -2,7 +2,7 @@
 // (CoreDNS plugin/https).
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { parseIntegerOrError } from './shared/zone-arguments.ts'
+import { parseIntegerOrError } from './shared/number-arguments.ts'
 
 /**
  * Settings of the https plugin. An absent `maxConnections` means 200. With 0, connections are limited only by the DNS

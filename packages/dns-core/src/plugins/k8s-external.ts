@@ -15,7 +15,8 @@ import { addressRecord, nameRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { answerApex, answerNameServer, answerService, type ExternalConfig, soaOf } from './k8s-external-answers.ts'
 import { isKubernetes } from './kubernetes/kubernetes.ts'
-import { fallthroughZones, readIntegerWithoutPosition, zonesOrBlockDefault } from './shared/zone-arguments.ts'
+import { readIntegerWithoutPosition } from './shared/number-arguments.ts'
+import { fallthroughZones, zonesOrBlockDefault } from './shared/zone-arguments.ts'
 
 export const k8sExternal: PluginDefinition<ExternalConfig> = definePlugin({
   name: 'k8s_external',

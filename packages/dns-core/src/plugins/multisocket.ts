@@ -3,7 +3,7 @@
 // by its `-workers` flag.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { parseIntegerOrError } from './shared/zone-arguments.ts'
+import { parseIntegerOrError } from './shared/number-arguments.ts'
 
 /** The limit that CoreDNS enforces. */
 const maxSockets = 1024

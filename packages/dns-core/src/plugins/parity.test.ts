@@ -5,7 +5,7 @@ import { expect, it, vi } from 'vitest'
 import { queryOf } from '../message/query.ts'
 import { emptyReply, extendedErrorFields } from '../message/reply.ts'
 import { problemsOf, queryServer, testServer } from '../testing/ask-corefile.ts'
-import { parseUpstream } from './forward/forward-config.ts'
+import { parseUpstream } from './forward/upstream-address.ts'
 
 it('skips a rewrite rule whose metadata label is empty', async () => {
   const rule = 'rewrite name regex ^(\\w+)\\.test\\.$ {1}.{kubernetes/client-namespace}.svc.cluster.local. metadata'

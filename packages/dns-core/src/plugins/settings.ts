@@ -8,7 +8,8 @@
 import { parseGoDuration, printGoDuration } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { parseIntegerOrError, pathAtRoot } from './shared/zone-arguments.ts'
+import { parseIntegerOrError } from './shared/number-arguments.ts'
+import { pathAtRoot } from './shared/zone-arguments.ts'
 
 /** Settings of the bind plugin: addresses or interface names. */
 export interface BindConfig {

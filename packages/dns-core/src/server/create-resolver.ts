@@ -18,8 +18,6 @@ import { offlinePorts, type PlainWorld } from './plain-ports.ts'
 import { ReusableIndexes } from './reusable-indexes.ts'
 import { findRecordlessCandidates, findRecordlessProblems, type RecordlessCandidates } from './unanswered.ts'
 
-export type { Resolver, ResolverClient, ResponsePacket, WireResolver } from './packet-resolver.ts' // MOVED
-
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
   /** The text of a Corefile. The default serves `cluster.local` and the reverse zones, and refuses other names. */

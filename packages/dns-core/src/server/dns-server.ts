@@ -27,8 +27,6 @@ import { createErrorBoundary, type ErrorBoundary } from './error-boundary.ts'
 import { groupByAddress, type ListenerGroup } from './listener-groups.ts'
 import { autopathPreEncoding, cachePreEncoding, kubernetesPreEncoding } from './pre-encoding.ts'
 
-export type { Answer, RunningBlock } from './answer-query.ts' // MOVED
-
 /** The running server blocks of a Corefile, grouped into listeners. It opens no sockets. */
 export interface DnsServer {
   readonly blocks: readonly RunningBlock[]

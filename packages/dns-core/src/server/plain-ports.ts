@@ -8,8 +8,6 @@ import { simulateInitialList } from './plain-objects.ts'
 import { findRecordlessProblems } from './unanswered.ts'
 import { watchedObjects } from './watch-selection.ts'
 
-export { applyObject, isWatched, watchedObjects } from './watch-selection.ts' // MOVED
-
 /** The objects, files, addresses and time that `plainPorts` provides. */
 export interface PlainWorld {
   readonly snapshot?: ClusterSnapshot

@@ -9,8 +9,6 @@ import { parseRecordData } from './parse-record-data.ts'
 import { parseTtl, resolveAgainstOrigin } from './parse-ttl-and-name.ts'
 import { splitZoneText, type ZoneToken } from './split-zone-text.ts'
 
-export { parseTtl } from './parse-ttl-and-name.ts' // MOVED
-
 /** What a record line inherits from the lines before it. */
 export interface RecordDefaults {
   readonly origin: Name

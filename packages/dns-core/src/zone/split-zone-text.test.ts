@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { printRecord } from './print-record.ts'
-import { decodeZoneText } from './split-zone-text.ts'
+import { decodeZoneText } from './zone-escapes.ts'
 import { readZoneRecords } from './zone-records.ts'
 
 const read = (text) =>

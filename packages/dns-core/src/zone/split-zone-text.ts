@@ -1,8 +1,6 @@
 // The zone-file lexer. It splits text into logical lines of tokens for the record parsers, and handles quotes,
 // comments, and parentheses that span lines (RFC 1035 §5.1). A backslash escapes the next character.
 
-export { decodeZoneText } from './zone-escapes.ts' // MOVED
-
 /** A token, without its quotes but with its escapes. `position` is the `LINE:COLUMN` that error messages report. */
 export interface ZoneToken {
   readonly text: string

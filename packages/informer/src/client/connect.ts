@@ -3,8 +3,9 @@
 
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
-import { clientNodeCredentials, contextView, type LoadedKubeConfig } from './auth/client-node-credentials.ts'
+import { clientNodeCredentials } from './auth/client-node-credentials.ts'
 import { type KubeconfigOptions, readContextOrError } from './auth/kubeconfig.ts'
+import { contextView, type LoadedKubeConfig } from './auth/kubeconfig-view.ts'
 import { connectContext } from './connect-kubeconfig.ts'
 import type { ClientOptions } from './http/client-options.ts'
 import { createHttpCluster } from './http/http-cluster.ts'

@@ -4,6 +4,7 @@
 export { type PacketTable, packetTables } from '../testing/packet-tables.ts'
 // Drivers, which run a scenario against one implementation
 export type { CaseDriver, CaseTracked, FlowResult } from './case-driver.ts'
+export { proxyCaseKeys } from './case-keys.ts'
 // Helpers that read a scenario's settings
 export { configurationOf, familiesOf, flowName, localAddressesOf, machineOf, nodeOf } from './case-options.ts'
 // Comparison of expected and actual results
@@ -31,7 +32,6 @@ export {
   type Manifest,
   type NftTables,
   type ProxyCase,
-  proxyCaseKeys,
   type SavedState,
 } from './proxy-case.ts'
 export { runProxyCase } from './run-proxy-case.ts'

@@ -12,8 +12,6 @@
 //     - delete: [{ kind: EndpointSlice, namespace: shop, name: web-1 }]
 //       flows: [ …the same connection, with `expect: { verdict: reject }`… ]
 
-export { proxyCaseKeys } from './case-keys.ts' // MOVED
-
 /**
  * The contents of one scenario file: the initial cluster, the state expected after the first sync, and further steps.
  */

@@ -6,8 +6,6 @@ import { type NftLayout, nftLayouts } from '../nftables/nft-options.ts'
 import { configFields, type FieldValue } from './fields.ts'
 import type { GivenValues } from './parse.ts'
 
-export { flagSyntax, flagTable } from './flag-table.ts' // MOVED
-
 /** The interpreted command line, which is the input of `loadConfiguration`. */
 export interface ProxyFlags {
   /** The path in `--config`. Like `writeConfigTo`, `master` and `modeOverride`, it is empty if the flag is not set. */

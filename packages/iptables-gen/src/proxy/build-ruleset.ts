@@ -24,8 +24,6 @@ import { findService, mergeServices } from './sorted-services.ts'
 import { buildStaticTables, type StaticTables } from './static-chains.ts'
 import { emptyServiceTotals, type ServiceTotals, totalsAfterChanges } from './tally.ts'
 
-export type { ProxySnapshot, ServicesChanged } from './changed-inputs.ts' // MOVED
-
 /** The result of a build: the ruleset, the resolved Service ports, and statistics about them. */
 export interface BuiltRuleset extends ServiceTotals {
   /** All of kube-proxy's chains, and the built-in chains with its jumps. */

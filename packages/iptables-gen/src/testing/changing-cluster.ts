@@ -3,7 +3,7 @@
 
 import { type EndpointSlice, type Service, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import type { ProxySnapshot } from '../proxy/build-ruleset.ts'
+import type { ProxySnapshot } from '../proxy/changed-inputs.ts'
 
 /** The maximum number of Services in a `ChangingCluster`. */
 export const maxServiceCount = 6

@@ -6,10 +6,11 @@ import type { ApiObject } from './api-object.ts'
 import type { FieldError } from './field-error.ts'
 import { forbiddenField, invalidValue } from './field-error.ts'
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
+import { setServiceDefaults } from './service-defaults.ts'
 import { validateIngress } from './validate-ingress.ts'
 import { dnsLabelProblem, subdomainProblem, validateMeta } from './validate-meta.ts'
 import { validateNetworkPolicyPorts } from './validate-policy.ts'
-import { setServiceDefaults, validateService } from './validate-service.ts'
+import { validateService } from './validate-service.ts'
 import { validateEndpointSlice } from './validate-slice.ts'
 
 /** A validation error, with the API server's message. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { decodeNetworkObject } from './decode-fields.ts'
+import { decodeNetworkObject } from './decode-network-object.ts'
 
 test.each([
   [[0, 97, 255, null], 0],

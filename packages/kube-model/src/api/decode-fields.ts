@@ -8,8 +8,6 @@ import type { FieldPath } from '../decode/document.ts'
 import { isObject, type Json, type JsonObject, setKey } from './json.ts'
 import type { FieldSchema, FieldType, SchemaLookup } from './schema.ts'
 
-export { decodeNetworkObject, networkTypeNameByKind } from './decode-network-object.ts' // MOVED
-
 /**
  * A value of the wrong type, at `path`. For a map entry, `path` is that of the map, and `mapKey` is the entry's key.
  */

@@ -28,7 +28,8 @@ export {
   textsAt,
 } from './json.ts'
 export { schemaOf } from './message.ts'
-export type { FieldSchema, FieldType, MessageSchema } from './parse-table.ts'
+export type { FieldSchema, FieldType, MessageSchema } from './schema.ts'
+export { serviceWarnings, setServiceDefaults } from './service-defaults.ts'
 export { validateConfigMap, validateSecret } from './validate-data.ts'
 export { ingressClassAnnotation, validateIngress, validateIngressClass } from './validate-ingress.ts'
 export {
@@ -40,5 +41,5 @@ export {
   validateMetaUpdate,
 } from './validate-meta.ts'
 export { validateNetworkPolicyPorts } from './validate-policy.ts'
-export { serviceWarnings, setServiceDefaults, validateService, validateServiceStatus } from './validate-service.ts'
+export { validateService, validateServiceStatus } from './validate-service.ts'
 export { setEndpointSliceDefaults, specialAddressProblem, validateEndpointSlice } from './validate-slice.ts'

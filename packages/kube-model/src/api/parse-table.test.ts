@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { allSchemaNames, schemaOf } from './message.ts'
-import { type FieldType, parseRow } from './parse-table.ts'
+import { parseRow } from './parse-table.ts'
+import type { FieldType } from './schema.ts'
 
 describe('the notation of the field tables', () => {
   it('reads number, type and flags of a field', () => {

@@ -21,8 +21,6 @@
 
 import { type FieldSchema, type FieldType, type MessageSchema, type SchemaLookup, scalarKinds } from './schema.ts'
 
-export type { FieldSchema, FieldType, MessageSchema } from './schema.ts' // MOVED
-
 /** Returns a lookup function for the types of the given tables. Each type is parsed on first use. */
 export function createSchemaLookup(tables: {
   readonly [group: string]: { readonly [type: string]: string }

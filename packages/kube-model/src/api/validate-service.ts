@@ -11,8 +11,6 @@ import { dnsLabelProblem, labelErrors, qualifiedNameProblem, subdomainProblem } 
 import { invalidPortMessage, isPort, portNameProblems } from './validate-port.ts'
 import { specialAddressProblem } from './validate-slice.ts'
 
-export { serviceWarnings, setServiceDefaults } from './service-defaults.ts' // MOVED
-
 const protocols = ['SCTP', 'TCP', 'UDP']
 const serviceTypes = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
 const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'

@@ -37,6 +37,7 @@ export { type ObjectFault, resolutionFaults } from './faults.ts'
 export { anyHostname, coveringHostnames, coversHostname, hostnamesIntersect, servedHostnames } from './hostnames.ts'
 export { frontendValidation } from './listener-certificates.ts'
 export { compareMatches } from './matches.ts'
+export { shadowedCondition } from './merge-status.ts'
 export { parentKey } from './references.ts'
 export type {
   BackendTls,
@@ -62,10 +63,4 @@ export {
 } from './resolve.ts'
 export { routeHostnames, routeServices } from './route.ts'
 export { gatewaySchemaFaults, type SchemaFault, wellFormed } from './schema.ts'
-export {
-  type GatewayProgress,
-  gatewayStatusUpdates,
-  type StatusOptions,
-  type StatusUpdate,
-  shadowedCondition,
-} from './status.ts'
+export { type GatewayProgress, gatewayStatusUpdates, type StatusOptions, type StatusUpdate } from './status.ts'

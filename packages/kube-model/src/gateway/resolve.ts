@@ -22,8 +22,6 @@ import { wellFormed } from './schema.ts'
 import { findListenerRejections, withShadowedByGateway } from './shared-hosts.ts'
 import { type BackendTlsPolicyIndex, policiesWithAncestors, resolveTlsPolicies } from './tls-policies.ts'
 
-export { policiesWithAncestors } from './tls-policies.ts' // MOVED
-
 /** A function like `resolveGateways` that reuses unchanged results between calls. */
 export type GatewayResolver = (snapshot: GatewaySnapshot, options: ResolveOptions) => GatewayResolution
 

@@ -11,8 +11,6 @@ import { buildCondition, type Condition, type Fault, isTrue } from './conditions
 import { createConditionMerger, type MergeConditions, mergeEntries, type StoredStatus } from './merge-status.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 
-export { shadowedCondition } from './merge-status.ts' // MOVED
-
 /** The data plane's state for a Gateway: its addresses, and whether it is programmed. */
 export interface GatewayProgress {
   readonly addresses: readonly { readonly type: string; readonly value: string }[]

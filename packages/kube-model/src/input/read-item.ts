@@ -8,7 +8,7 @@
 // A "protection" is a setting that restricts access, such as source ranges or authentication. If a mistake such as a
 // misspelt field would disable a protection, the object is skipped instead of being used without it.
 
-import { decodeNetworkObject, networkTypeNameByKind } from '../api/decode-fields.ts'
+import { decodeNetworkObject, networkTypeNameByKind } from '../api/decode-network-object.ts'
 import type { JsonObject } from '../api/json.ts'
 import { builtInApiVersions, isCustomWithBuiltInKind, objectIdentityKey } from '../api-groups.ts'
 import { withApiDefaults } from '../infer/api-defaults.ts'

@@ -2,7 +2,8 @@
 // field selectors, and `additionalPrinterColumns`, for the table of `kubectl get`. define-custom-kinds.ts calls it.
 
 import { type ApiObject, type Json, type JsonObject, objectsAt, textAt } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, nameColumn, printAge, type TableColumn } from '../kinds/define-kind.ts'
+import { ageColumn, nameColumn, printAge, type TableColumn } from '../kinds/columns.ts'
+import type { ApiKind } from '../kinds/define-kind.ts'
 import { readJsonPath } from './json-path.ts'
 
 /** Maps each name for field selectors (`spec.color` for the path `.spec.color`) to a function that reads the field. */

@@ -4,7 +4,7 @@
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
-import { tooLargeVersionError } from '../verbs/list.ts'
+import { tooLargeVersionError } from '../verbs/wait-for-version.ts'
 import type { WatchEvent } from '../verbs/watch.ts'
 import type { FaultRule } from './faults.ts'
 import { malformedLine } from './malformed-line.ts'

@@ -13,13 +13,14 @@ import { type DeleteOptions, parseDeleteOptions, parseWriteOptions } from '../re
 import type { ServerState } from '../server-state.ts'
 import { type ApiResponse, objectResponse } from '../verbs/api-response.ts'
 import { applyObject } from '../verbs/apply.ts'
-import { checkNameMatchesUrl, createObject, type WriteRequest } from '../verbs/create.ts'
+import { createObject, type WriteRequest } from '../verbs/create.ts'
 import { deleteObject } from '../verbs/delete.ts'
 import { listObjects } from '../verbs/list.ts'
 import { parsePatchMediaType, patchObject, serverSideApplyMediaType } from '../verbs/patch.ts'
 import { requireObject } from '../verbs/require-object.ts'
 import { parseSelection } from '../verbs/selection.ts'
 import { updateObject } from '../verbs/update.ts'
+import { checkNameMatchesUrl } from '../verbs/url-name.ts'
 import { parseDeleteOptionsBody } from './options-body.ts'
 
 export async function handleCreate(

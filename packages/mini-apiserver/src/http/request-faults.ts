@@ -8,7 +8,7 @@ import type { FaultRequestAttributes, FaultRule } from '../faults/faults.ts'
 import { parseRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
-import { tooLargeVersionError } from '../verbs/list.ts'
+import { tooLargeVersionError } from '../verbs/wait-for-version.ts'
 import { statusResponse, unauthorized } from './handle-request.ts'
 import { verbOf } from './handle-resource.ts'
 

@@ -1,7 +1,8 @@
 // Defines the ConfigMap kind, with its `kubectl get` columns and validation.
 
 import { type ApiObject, objectAt, validateConfigMap } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
+import { ageColumn, nameColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
 
 const countData = (object: ApiObject) =>
   Object.keys(objectAt(object, 'data')).length + Object.keys(objectAt(object, 'binaryData')).length

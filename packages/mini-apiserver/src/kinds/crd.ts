@@ -11,7 +11,8 @@ import {
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, defineKind, nameColumn, type TableColumn } from './define-kind.ts'
+import { nameColumn, type TableColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
 import type { WriteContext } from './write-context.ts'
 
 function setDefaults(crd: ApiObject): void {

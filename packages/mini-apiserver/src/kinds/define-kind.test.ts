@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { printAge } from './define-kind.ts'
+import { printAge } from './columns.ts'
 import { builtInKinds } from './registry.ts'
 
 describe('ages as kubectl writes them', () => {

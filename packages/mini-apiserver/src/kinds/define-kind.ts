@@ -9,8 +9,6 @@ import type { User, UsersByToken } from '../users.ts'
 import { ageColumn, nameColumn, type TableColumn } from './columns.ts'
 import type { WriteContext } from './write-context.ts'
 
-export { ageColumn, nameColumn, printAge, type TableColumn } from './columns.ts' // MOVED
-
 /** A kind that the server serves, in one API version. */
 export interface ApiKind {
   readonly group: string

@@ -17,7 +17,8 @@ import {
   validateEndpointSlice,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
-import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
+import { ageColumn, nameColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
 
 function printPorts(slice: ApiObject): string {
   const ports = objectsAt(slice, 'ports').map((port) => String(numberAt(port, 'port') ?? '*'))

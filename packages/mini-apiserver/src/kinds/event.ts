@@ -12,7 +12,8 @@ import {
   textAt,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
-import { type ApiKind, defineKind, printAge, type TableColumn } from './define-kind.ts'
+import { printAge, type TableColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
 
 /** Maps a core/v1 field to its name in events.k8s.io/v1, where the two differ. */
 const eventsV1Names: ReadonlyMap<string, string> = new Map([

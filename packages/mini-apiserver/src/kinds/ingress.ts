@@ -15,7 +15,8 @@ import {
   validateIngressClass,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
-import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
+import { ageColumn, nameColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
 import type { WriteContext } from './write-context.ts'
 
 const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class'

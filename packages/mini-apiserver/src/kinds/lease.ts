@@ -2,7 +2,8 @@
 
 import { type ApiObject, invalidValue, numberAt, objectAt, textAt } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
-import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
+import { ageColumn, nameColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
 
 function validateLease(lease: ApiObject): FieldError[] {
   const spec = objectAt(lease, 'spec')

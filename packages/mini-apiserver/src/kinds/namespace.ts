@@ -2,7 +2,8 @@
 // a client clears its finalizers through the `finalize` subresource.
 
 import { type ApiObject, copyJson, dnsLabelProblem, objectAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, allVerbs, defineKind, nameColumn, statusSubresource } from './define-kind.ts'
+import { ageColumn, nameColumn } from './columns.ts'
+import { type ApiKind, allVerbs, defineKind, statusSubresource } from './define-kind.ts'
 
 const phase = (object: ApiObject) => textAt(objectAt(object, 'status'), 'phase')
 

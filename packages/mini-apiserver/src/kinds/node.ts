@@ -2,7 +2,8 @@
 // the not-ready taint.
 
 import { type ApiObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, defineKind, nameColumn, statusSubresource, type TableColumn } from './define-kind.ts'
+import { ageColumn, nameColumn, type TableColumn } from './columns.ts'
+import { type ApiKind, defineKind, statusSubresource } from './define-kind.ts'
 
 const notReadyTaintKey = 'node.kubernetes.io/not-ready'
 

@@ -8,7 +8,7 @@ import {
   objectsAt,
   textAt,
 } from '@kubewire/kube-model/internal/api'
-import { ageColumn, nameColumn, printAge, type TableColumn } from './define-kind.ts'
+import { ageColumn, nameColumn, printAge, type TableColumn } from './columns.ts'
 
 const statusOf = (pod: ApiObject): JsonObject => objectAt(pod, 'status')
 const specOf = (pod: ApiObject): JsonObject => objectAt(pod, 'spec')

@@ -16,8 +16,6 @@ import { podColumns } from './pod-columns.ts'
 import { setPodDefaults } from './pod-defaults.ts'
 import { validatePod } from './pod-validation.ts'
 
-export { setPodSpecDefaults } from './pod-defaults.ts' // MOVED
-
 /** The tolerations that the DefaultTolerationSeconds admission plugin adds to a Pod. */
 const defaultTolerations: readonly JsonObject[] = ['not-ready', 'unreachable'].map((reason) => ({
   key: `node.kubernetes.io/${reason}`,

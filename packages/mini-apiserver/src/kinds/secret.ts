@@ -2,7 +2,8 @@
 // `pkg/apis/core/v1`).
 
 import { type ApiObject, objectAt, textAt, validateSecret } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
+import { ageColumn, nameColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
 
 function setSecretDefaults(secret: ApiObject): void {
   const stringDataEntries = Object.entries(objectAt(secret, 'stringData'))

@@ -19,8 +19,6 @@ import type { FieldError } from '../api-status.ts'
 import { allocateNodePorts } from './service-node-ports.ts'
 import type { ServicePools, WriteContext } from './write-context.ts'
 
-export { prepareServiceUpdate } from './service-update.ts' // MOVED
-
 type Family = 'IPv4' | 'IPv6'
 
 /**

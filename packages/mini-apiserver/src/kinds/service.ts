@@ -15,8 +15,10 @@ import {
   validateService,
   validateServiceStatus,
 } from '@kubewire/kube-model/internal/api'
-import { type ApiKind, ageColumn, defineKind, nameColumn, type TableColumn } from './define-kind.ts'
-import { allocateService, prepareServiceUpdate } from './service-allocation.ts'
+import { ageColumn, nameColumn, type TableColumn } from './columns.ts'
+import { type ApiKind, defineKind } from './define-kind.ts'
+import { allocateService } from './service-allocation.ts'
+import { prepareServiceUpdate } from './service-update.ts'
 
 // On a status write to a LoadBalancer Service, defaults `ipMode` to `VIP` for each load balancer address with an IP.
 // COMPAT: kube-apiserver takes the Service type from the request body, not from the stored object.

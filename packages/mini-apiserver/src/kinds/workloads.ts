@@ -12,17 +12,9 @@ import {
   textAt,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
-import {
-  type ApiKind,
-  ageColumn,
-  defineKind,
-  type KindDefinition,
-  nameColumn,
-  type Subresource,
-  statusSubresource,
-  type TableColumn,
-} from './define-kind.ts'
-import { setPodSpecDefaults } from './pod.ts'
+import { ageColumn, nameColumn, type TableColumn } from './columns.ts'
+import { type ApiKind, defineKind, type KindDefinition, type Subresource, statusSubresource } from './define-kind.ts'
+import { setPodSpecDefaults } from './pod-defaults.ts'
 
 const scaleSubresource: Subresource = {
   name: 'scale',

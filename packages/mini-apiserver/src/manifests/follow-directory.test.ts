@@ -1,8 +1,9 @@
 import type { Problem } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { createTestServer } from '../testing/in-process.ts'
-import { createCachingParser, createManifestReconciler } from './follow-directory.ts'
+import { createCachingParser } from './follow-directory.ts'
 import { parseManifestFile } from './manifest-set.ts'
+import { createManifestReconciler } from './reconcile-manifests.ts'
 
 const service = (name: string, port = 80) =>
   `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}, namespace: shop}\nspec: {ports: [{port: ${port}}]}\n`

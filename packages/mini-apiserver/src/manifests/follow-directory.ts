@@ -12,8 +12,6 @@ import { type ParsedFile, parseManifestFile, type ScannedFile } from './manifest
 import { readManifestDirectory } from './read-directory.ts'
 import { createManifestReconciler } from './reconcile-manifests.ts'
 
-export { createManifestReconciler } from './reconcile-manifests.ts' // MOVED
-
 /** Options for watching a directory of manifests. */
 export interface FollowOptions {
   /** Called for each problem, such as invalid YAML or a rejected object, that the previous read did not have. */

@@ -14,16 +14,8 @@ import {
   type JsonObject,
   setKey,
 } from '@kubewire/kube-model/internal/api'
-import {
-  fieldSchemaOf,
-  isDescendantPath,
-  listItemPathElement,
-  type ManagedFieldPath,
-  mergeGranularityOf,
-  pathElements,
-  schemalessType,
-  typeOfKey,
-} from './field-paths.ts'
+import { isDescendantPath, listItemPathElement, type ManagedFieldPath, pathElements } from './field-paths.ts'
+import { fieldSchemaOf, mergeGranularityOf, schemalessType, typeOfKey } from './merge-schema.ts'
 
 /**
  * Returns the live object with `config` merged in. Objects are merged by field, keyed lists by item, and sets as a

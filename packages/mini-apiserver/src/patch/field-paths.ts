@@ -12,8 +12,6 @@ import {
 } from '@kubewire/kube-model/internal/api'
 import { fieldSchemaOf, mergeGranularityOf, schemalessType, typeOfKey } from './merge-schema.ts'
 
-export { fieldSchemaOf, mergeGranularityOf, schemalessType, typeOfKey } from './merge-schema.ts' // MOVED
-
 /** Path elements joined by NUL, which cannot occur in an element. */
 export type ManagedFieldPath = string
 

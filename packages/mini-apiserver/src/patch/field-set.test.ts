@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { collectFieldPaths, schemalessType } from './field-paths.ts'
+import { collectFieldPaths } from './field-paths.ts'
 import { parseFieldSet, printFieldSet } from './field-set.ts'
+import { schemalessType } from './merge-schema.ts'
 
 const service = {
   metadata: { name: 's', labels: { a: 'b' } },

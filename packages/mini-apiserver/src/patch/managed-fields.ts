@@ -13,14 +13,9 @@ import {
 } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import {
-  collectFieldPaths,
-  type FieldValuesByPath,
-  isDescendantPath,
-  type ManagedFieldPath,
-  schemalessType,
-} from './field-paths.ts'
+import { collectFieldPaths, type FieldValuesByPath, isDescendantPath, type ManagedFieldPath } from './field-paths.ts'
 import { parseFieldSet, printFieldSet } from './field-set.ts'
+import { schemalessType } from './merge-schema.ts'
 
 /** One parsed entry of `metadata.managedFields`. */
 export interface ManagedFieldsEntry {

@@ -6,7 +6,8 @@ import { isObject, type JsonObject, textAt } from '@kubewire/kube-model/internal
 import { parseYaml } from '@kubewire/kube-model/manifest'
 import { type ApiStatusError, badRequest, unsupportedMediaType } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { type DecodedObject, DecodeError } from '../schema/decode-json.ts'
+import { DecodeError } from '../schema/decode-errors.ts'
+import type { DecodedObject } from '../schema/decode-json.ts'
 import { findDuplicateFields } from '../schema/duplicate-fields.ts'
 import { decodeProtobuf } from './protobuf.ts'
 

@@ -18,8 +18,6 @@ import {
 import { type FieldPosition, invalidIntegerError, wrongTypeError } from './decode-errors.ts'
 import { decodeMicroTime, decodeTime, normalizeBase64 } from './decode-formats.ts'
 
-export { DecodeError } from './decode-errors.ts' // MOVED
-
 /** The result of `decodeAsGoType`. */
 export interface DecodedObject {
   readonly object: JsonObject

@@ -3,8 +3,8 @@
 import { copyJson, objectAt, storageKeyOf, textsAt } from '@kubewire/kube-model/internal/api'
 import { hasNamespaceFinalizers } from '../kinds/namespace.ts'
 import { decodeBody } from '../request/decode-body.ts'
-import { checkNameMatchesUrl } from '../verbs/create.ts'
 import { requireObject } from '../verbs/require-object.ts'
+import { checkNameMatchesUrl } from '../verbs/url-name.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
 /** Handles the PUT by replacing both lists of finalizers. If none remain, a terminating Namespace is removed. */

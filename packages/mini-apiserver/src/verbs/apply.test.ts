@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createTestServer } from '../testing/in-process.ts'
-import { printPath } from './apply.ts'
+import { printPath } from './apply-conflicts.ts'
 
 const type = 'application/apply-patch+yaml'
 const path = '/api/v1/namespaces/default/services/s'

@@ -28,14 +28,13 @@ import {
 } from '../patch/managed-fields.ts'
 import { decodeParsedObject } from '../request/decode-body.ts'
 import type { WriteOptions } from '../request/write-options.ts'
-import { DecodeError } from '../schema/decode-json.ts'
+import { DecodeError } from '../schema/decode-errors.ts'
 import type { ServerState } from '../server-state.ts'
 import { applyConflictError, findConflicts } from './apply-conflicts.ts'
-import { checkNameMatchesUrl, createObject, type WriteRequest } from './create.ts'
+import { createObject, type WriteRequest } from './create.ts'
 import { parseApplyBody } from './patch.ts'
 import { updateObject } from './update.ts'
-
-export { printPath } from './apply-conflicts.ts' // MOVED
+import { checkNameMatchesUrl } from './url-name.ts'
 
 /** The outcome of an apply. */
 export interface ServerSideApplyResult {

@@ -17,8 +17,6 @@ import { managedFieldsAfterCreate } from '../patch/managed-fields.ts'
 import { createWriteContext, generateRandomName, makeUid, type ServerState } from '../server-state.ts'
 import { copyNameAndNamespaceFromUrl } from './url-name.ts'
 
-export { checkNameMatchesUrl, namespaceMismatchError } from './url-name.ts' // MOVED
-
 /** The target, user and options of a write. */
 export interface WriteRequest {
   readonly namespace: string

@@ -11,8 +11,6 @@ import { type ContinueToken, decodeContinueToken, encodeContinueToken } from './
 import { isSelected, type ObjectSelection } from './selection.ts'
 import { waitForVersion } from './wait-for-version.ts'
 
-export { futureVersionTimeoutMs, tooLargeVersionError, waitForVersion } from './wait-for-version.ts' // MOVED
-
 /** A page of a list. */
 export interface ObjectList {
   readonly apiKind: ApiKind

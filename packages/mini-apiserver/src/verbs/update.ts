@@ -15,7 +15,8 @@ import type { ApiKind } from '../kinds/define-kind.ts'
 import { hasNamespaceFinalizers } from '../kinds/namespace.ts'
 import { type ManagedFieldsEntry, managedFieldsAfterUpdate, parseManagedFields } from '../patch/managed-fields.ts'
 import { createWriteContext, type ServerState } from '../server-state.ts'
-import { inGoFieldOrder, namespaceMismatchError, type WriteRequest } from './create.ts'
+import { inGoFieldOrder, type WriteRequest } from './create.ts'
+import { namespaceMismatchError } from './url-name.ts'
 
 /** Options of `updateObject`. */
 export interface UpdateOptions {

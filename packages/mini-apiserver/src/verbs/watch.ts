@@ -9,8 +9,8 @@ import type { ParsedListOptions } from '../request/list-options.ts'
 import type { ServerState } from '../server-state.ts'
 import type { StorageChange } from '../storage/collection.ts'
 import { withResourceVersion } from '../storage/storage.ts'
-import { futureVersionTimeoutMs, tooLargeVersionError } from './list.ts'
 import { isSelected, type ObjectSelection } from './selection.ts'
+import { futureVersionTimeoutMs, tooLargeVersionError } from './wait-for-version.ts'
 
 /** One event of a watch. */
 export interface WatchEvent {

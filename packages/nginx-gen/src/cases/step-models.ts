@@ -7,7 +7,7 @@
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { Pipeline } from '../control/pipeline/pipeline.ts'
-import { captureCheckpoint } from '../control/sync/pending.ts'
+import { captureCheckpoint } from '../control/sync/checkpoint.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { Model } from '../read/model/model.ts'
 import { indexEndpointSlices } from '../read/translate/endpoints.ts'

@@ -14,15 +14,13 @@ import { rejectedListeners, routeWithoutRejectedHosts, withForeignHosts } from '
 import type { GatewayModel, GatewayPort } from '../read/model/gateway.ts'
 import type { Model } from '../read/model/model.ts'
 import { memoizeByIdentity } from '../read/model/once-per-object.ts'
-import { withCurrentEndpoints } from '../read/translate/backends.ts'
+import { withCurrentEndpoints } from '../read/translate/backend-endpoints.ts'
 import type { EndpointSliceLookup } from '../read/translate/endpoints.ts'
-import {
-  buildResolverOptions,
-  GatewayResourceCollector,
-  type ParsedGateways,
-  withGatewayParts,
-} from '../read/translate/gateway.ts'
-import { buildGatewayHttpPorts, listenersBySocket } from '../read/translate/gateway-ports.ts'
+import { type ParsedGateways, withGatewayParts } from '../read/translate/gateway.ts'
+import { buildGatewayHttpPorts } from '../read/translate/gateway-ports.ts'
+import { buildResolverOptions } from '../read/translate/gateway-resolver-options.ts'
+import { GatewayResourceCollector } from '../read/translate/gateway-resources.ts'
+import { listenersBySocket } from '../read/translate/gateway-sockets.ts'
 import { buildGatewayPassthroughs, buildGatewayStreams } from '../read/translate/gateway-streams.ts'
 import type { TranslationBase } from '../read/translate/model-parts.ts'
 import { gatewayFaults, gatewayProblem } from './routing/gateway-problems.ts'

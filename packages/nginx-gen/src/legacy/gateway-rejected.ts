@@ -2,12 +2,12 @@
 // large. Deprecated, and kept for users of `@kubewire/nginx-gen/gateway`.
 
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
-import type { Rejection } from '../control/quarantine/isolate.ts'
+import type { Rejection } from '../control/quarantine/match-error.ts'
 import { findGuilty } from '../control/quarantine/search.ts'
 import type { PatternCompiler } from '../control/quarantine/state-options.ts'
 import { type GatewayOptions, objectVersionKey } from '../read/flags/gateway-options.ts'
 import type { GatewayModel } from '../read/model/gateway.ts'
-import { anchoredRouteRegexes } from '../read/model/gateway.ts'
+import { anchoredRouteRegexes } from '../read/model/gateway-values.ts'
 
 /**
  * Maps a regex, or the `objectVersionKey` (`namespace/name@resourceVersion`) of a Secret or ConfigMap, to the reason

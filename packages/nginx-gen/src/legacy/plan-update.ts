@@ -23,9 +23,9 @@ import {
   type DataChange,
   isEmptyChange,
   type NginxState,
-  reloadReasons,
   settingsClassNamesIn,
 } from '../generate/shared-memory/changes.ts'
+import { reloadReasons } from '../generate/shared-memory/reload-causes.ts'
 import type { Model } from '../read/model/model.ts'
 import type { Server } from '../read/model/server.ts'
 

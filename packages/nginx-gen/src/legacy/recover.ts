@@ -8,20 +8,11 @@
 
 import { type ClusterSnapshot, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
-import {
-  findInvalidIngresses,
-  type IngressTest,
-  type Rejection,
-  withUnknownVariableRetry,
-} from '../control/quarantine/isolate.ts'
-import {
-  buildSettingsTestIngress,
-  mainConfigMap,
-  sortKeysByDependency,
-  withoutLeftOut,
-  withoutSettings,
-} from '../control/quarantine/rejected-settings.ts'
+import { findInvalidIngresses, type IngressTest, withUnknownVariableRetry } from '../control/quarantine/isolate.ts'
+import type { Rejection } from '../control/quarantine/match-error.ts'
+import { mainConfigMap, withoutLeftOut, withoutSettings } from '../control/quarantine/rejected-settings.ts'
 import { findGuilty } from '../control/quarantine/search.ts'
+import { buildSettingsTestIngress, sortKeysByDependency } from '../control/quarantine/settings-search.ts'
 import type { IngressFate, StateRenderer, WantedState } from './render-state.ts'
 
 /**

@@ -8,7 +8,7 @@ import { featureOf } from '../read/model/annotation.ts'
 import { type Backend, defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
 import type { Server } from '../read/model/server.ts'
-import { withCurrentEndpoints } from '../read/translate/backends.ts'
+import { withCurrentEndpoints } from '../read/translate/backend-endpoints.ts'
 import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 
 /**

@@ -20,10 +20,11 @@ import {
   wellFormed,
 } from '@kubewire/kube-model/gateway'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
-import { partCount, partKey, rulesKey } from '../generate/routing/gateway-entry.ts'
+import { partCount, partKey, rulesKey } from '../generate/routing/gateway-keys.ts'
 import { backendTexts, type DynamicData, externalNames } from '../generate/shared-memory/backends.ts'
 import { type DataChange, settingsClassNamesIn } from '../generate/shared-memory/changes.ts'
-import { type GatewayModel, routerPortKey } from '../read/model/gateway.ts'
+import type { GatewayModel } from '../read/model/gateway.ts'
+import { routerPortKey } from '../read/model/gateway-keys.ts'
 import type { WantedState } from './render-state.ts'
 
 /** Looks up routes by hostname and EndpointSlices by Service, without scanning all objects. */

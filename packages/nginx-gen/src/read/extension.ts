@@ -32,8 +32,9 @@ import {
 } from '../language/values/values.ts'
 import { families } from './annotations/registry.ts'
 import type { Family } from './model/annotation.ts'
-import { at, defineAnnotation, defineFamily, featureOf, inHttp, inServer, requestHeader } from './model/annotation.ts'
+import { defineAnnotation, defineFamily, featureOf } from './model/annotation.ts'
 import type { Model } from './model/model.ts'
+import { at, inHttp, inServer, requestHeader } from './model/placed-output.ts'
 
 /** The object that an extension's function returns. */
 export interface Extension {

@@ -15,8 +15,6 @@ import { findServerForHost, findTracedLocation } from './find-server.ts'
 import { normalizeHostHeader, type SimulatedRequest } from './request.ts'
 import type { Trace, TraceStep } from './trace.ts'
 
-export { findServerForHost } from './find-server.ts' // MOVED
-
 /** The classified outcome of a request. */
 export type DecisionOutcome =
   | { readonly kind: 'proxied'; readonly isPassthrough: boolean }

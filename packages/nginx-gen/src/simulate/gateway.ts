@@ -23,8 +23,6 @@ import { normalizeHostHeader, normalizeTarget, type SimulatedRequest, withReques
 import { simulatedConfigOf } from './running-config.ts'
 import type { Trace } from './trace.ts'
 
-export { isTakenByTlsPassthrough } from './gateway-listener.ts' // MOVED
-
 /** The result of simulating a request to a Gateway. */
 export interface GatewayTrace {
   readonly port: GatewayPort

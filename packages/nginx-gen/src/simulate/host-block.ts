@@ -10,7 +10,7 @@ import { renderServer, renderWwwRedirect } from '../generate/nginx-conf/server.t
 import type { Model } from '../read/model/model.ts'
 import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import type { Server, WwwRedirect } from '../read/model/server.ts'
-import { findServerForHost } from './decide.ts'
+import { findServerForHost } from './find-server.ts'
 import { matchServer, type ServerMatch } from './match-server.ts'
 import { normalizeHostHeader, withRequestDefaults } from './request.ts'
 import { simulatedConfigOf } from './running-config.ts'

@@ -7,7 +7,7 @@ import { changedObjects } from '@kubewire/kube-model/internal/input'
 import { errorHandling } from '../read/annotations/default-backend.ts'
 import { featureOf } from '../read/model/annotation.ts'
 import type { Model } from '../read/model/model.ts'
-import { withCurrentEndpoints } from '../read/translate/backends.ts'
+import { withCurrentEndpoints } from '../read/translate/backend-endpoints.ts'
 import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 
 /**

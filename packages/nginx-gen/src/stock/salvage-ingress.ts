@@ -4,7 +4,7 @@
 import type { Ingress, IngressPath, KubeObject } from '@kubewire/kube-model'
 import { isAccessControlKey, isCustomWithBuiltInKind } from '@kubewire/kube-model/internal'
 import type { UnreadableInput } from '@kubewire/kube-model/internal/input'
-import { findInvalidField } from '../read/translate/select.ts'
+import { findInvalidField } from '../read/translate/inspect-ingress.ts'
 import { entriesOf, fieldOf, isMapping, itemsOf, jsonText, matchesNoRequest, scalarText } from './unread-values.ts'
 
 /**

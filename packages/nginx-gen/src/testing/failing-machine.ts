@@ -4,7 +4,7 @@
 // steps of 250 ms. Not exported from the package.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import type { Rejection } from '../control/quarantine/isolate.ts'
+import type { Rejection } from '../control/quarantine/match-error.ts'
 import type { CandidateConfig } from '../control/sync/sync-port.ts'
 import { fakeNginxTest, SyncSimulation } from './sync-simulation.ts'
 

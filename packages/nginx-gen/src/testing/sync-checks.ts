@@ -6,7 +6,8 @@
 
 import { type Problem, printProblem } from '@kubewire/kube-model'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
-import { allDynamicData, captureCheckpoint } from '../control/sync/pending.ts'
+import { captureCheckpoint } from '../control/sync/checkpoint.ts'
+import { allDynamicData } from '../control/sync/pending.ts'
 import { matchRoute } from '../generate/routing/match.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
 import { lookupIn } from '../generate/routing/table.ts'

@@ -8,7 +8,7 @@
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { PipelineChange } from '../control/graph/inputs.ts'
-import type { Rejection } from '../control/quarantine/isolate.ts'
+import type { Rejection } from '../control/quarantine/match-error.ts'
 import type { CandidateConfig, ReloadRequest, SyncEffects, SyncReport } from '../control/sync/sync-port.ts'
 import { Synchronizer } from '../control/sync/synchronizer.ts'
 import { readFrame } from '../generate/routing/render-routed.ts'

@@ -2,7 +2,8 @@
 // daemon does with iptables, where no kernel is at hand; failures can be ordered.
 
 import { ruleToSaveForm } from '@kubewire/iptables-gen/cases'
-import { type Iptables, IptablesError } from '../../../../apps/kube-proxy-ts/src/kernel/iptables.ts'
+import type { Iptables } from '../../../../apps/kube-proxy-ts/src/kernel/iptables.ts'
+import { IptablesError } from '../../../../apps/kube-proxy-ts/src/kernel/iptables-errors.ts'
 
 /** The tables, and orders for the next calls. */
 export interface MemoryIptables extends Iptables {

@@ -12,7 +12,7 @@ import {
   withSyncSucceeded,
 } from '../../../../apps/kube-proxy-ts/src/health/proxy-health.ts'
 import { watchCanary } from '../../../../apps/kube-proxy-ts/src/kernel/canary.ts'
-import { IptablesError } from '../../../../apps/kube-proxy-ts/src/kernel/iptables.ts'
+import { IptablesError } from '../../../../apps/kube-proxy-ts/src/kernel/iptables-errors.ts'
 import { createProxyMetrics } from '../../../../apps/kube-proxy-ts/src/metrics/metrics.ts'
 import { createSyncRunner } from '../../../../apps/kube-proxy-ts/src/sync/runner.ts'
 import { type Checks, pick } from './check.ts'

@@ -1,8 +1,9 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { ingressChecksOf, serviceChecks } from './any-cluster.ts'
 import { isExpected } from './check.ts'
+import { ingressChecksOf } from './generated-ingress-checks.ts'
+import { serviceChecks } from './service-checks.ts'
 
 const tea = service('shop/tea', { clusterIP: '10.96.4.4' })
 const context = undefined as never

@@ -18,9 +18,6 @@ import type { DemoCheck } from './check.ts'
 import { ingressChecksOf } from './generated-ingress-checks.ts'
 import { serviceChecks } from './service-checks.ts'
 
-export { ingressChecksOf } from './generated-ingress-checks.ts' // MOVED
-export { serviceChecks } from './service-checks.ts' // MOVED
-
 // The demo's own infrastructure Services, which are not checked.
 const infrastructureServices = new Set([
   'default/kubernetes',

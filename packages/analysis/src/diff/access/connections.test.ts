@@ -3,8 +3,9 @@ import { clusterInput, toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
 import { app, deployment, endpointSlice, object, peer, policy, service } from '../../testing/objects.ts'
 import { lostEndpointEntries } from './broken-connections.ts'
-import { servicePolicyEntries, workloadPolicyEntries } from './connections.ts'
+import { servicePolicyEntries } from './connections.ts'
 import { changesInSection } from './entry.ts'
+import { workloadPolicyEntries } from './workload-policies.ts'
 
 function connectionChanges(before, after, budget) {
   const { entries, notCompared } = servicePolicyEntries([before, after], budget)

@@ -21,8 +21,6 @@ import { workloadIndexOf } from '../samples/workloads.ts'
 import { type AccessComparison, type AccessEntry, hasUnknownOutcome, type PolicyEntry } from './entry.ts'
 import { workloadPolicyEntries } from './workload-policies.ts'
 
-export { workloadPolicyEntries } from './workload-policies.ts' // MOVED
-
 /** A changed result for the connections from one client to one callee. */
 interface ServiceFinding {
   readonly section: AccessEntry['section']

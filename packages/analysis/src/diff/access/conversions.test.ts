@@ -6,7 +6,7 @@ import { extensionRef, gateway, httpRoute, ingress, ruleTo, service } from '@kub
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { pem } from '../../testing/pem.ts'
-import { diffIngress } from '../diff.ts'
+import { diffIngress } from '../diff-ingress.ts'
 import { prepareDiffSides } from '../evaluate/sides.ts'
 import { diffGateways } from '../fields/gateway-effects.ts'
 

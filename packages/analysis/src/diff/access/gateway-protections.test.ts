@@ -14,7 +14,7 @@ import { expect, it } from 'vitest'
 import { lint } from '../../lint/lint.ts'
 import { printRoutes } from '../../snapshots/print-routes.ts'
 import { explainIngress } from '../../trace/explain-ingress.ts'
-import { diffIngress } from '../diff.ts'
+import { diffIngress } from '../diff-ingress.ts'
 
 const configMap = (name, data) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name }, data })
 const asks = (http = {}, protocol = 'HTTP') => ({

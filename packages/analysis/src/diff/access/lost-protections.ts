@@ -14,7 +14,8 @@ import type { Input } from '../../input/input.ts'
 import type { RequestFinding } from '../classify/compare-host.ts'
 import { printRequest } from '../classify/witness.ts'
 import type { AccessAnswer, Guard, MatchedRule } from '../evaluate/answer.ts'
-import { annotatedProtections, gatewayExposure, routeFilterGuards } from '../evaluate/specified-paths.ts'
+import { annotatedProtections, gatewayExposure } from '../evaluate/exposure.ts'
+import { routeFilterGuards } from '../evaluate/vendor-guards.ts'
 import type { EffectChange, Witness } from '../report/effect.ts'
 
 /**

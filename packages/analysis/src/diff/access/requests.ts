@@ -7,36 +7,23 @@
 
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Server } from '@kubewire/nginx-gen'
-import { checkVendorRoutes, possibleExactHostHop } from '../../engine/web-hops.ts'
-import { servedRules } from '../../input/gateway-input.ts'
+import { checkVendorRoutes, possibleExactHostHop } from '../../engine/unserved-host.ts'
+import { servedRules } from '../../input/served-routes.ts'
 import { classifyHost, type RequestFinding } from '../classify/compare-host.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import { portsOfWorkloads, printBackend } from '../evaluate/backends.ts'
-import {
-  createRequestEvaluator,
-  type EvaluationScope,
-  type RequestEvaluator,
-  specGatewaysByHostname,
-  unservedObjects,
-  unsimulatedIngresses,
-} from '../evaluate/entry-points.ts'
+import { createRequestEvaluator, type EvaluationScope, type RequestEvaluator } from '../evaluate/entry-points.ts'
+import { unservedObjects, unsimulatedIngresses } from '../evaluate/served-objects.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
+import { specGatewaysByHostname } from '../evaluate/spec-entry-points.ts'
 import { type ControllerModels, changedHostnames, mayMatchAnyHost } from '../samples/changed-hosts.ts'
 import { uniqueByJsonKey } from '../samples/clients.ts'
+import { sampleHostnameOf, samplesFromSpec, serverSamples } from '../samples/ingress-samples.ts'
 import { sampleTrustedProxies, withOffloadedRequests } from '../samples/offloaded-requests.ts'
-import {
-  buildHostRequests,
-  httpsSocket,
-  type RuleSample,
-  routeSamples,
-  sampleHostnameOf,
-  samplesFromSpec,
-  serverSamples,
-} from '../samples/sample-requests.ts'
+import { routeSamples } from '../samples/route-samples.ts'
+import { buildHostRequests, httpsSocket, type RuleSample } from '../samples/sample-requests.ts'
 import { unrenderedOnlyIn, workloadIndexOf } from '../samples/workloads.ts'
 import { isPreflight } from './request-entries.ts'
-
-export { groupRequestChanges, requestAccessEntries } from './request-entries.ts' // MOVED
 
 type Sides = readonly [before: DiffSide, after: DiffSide]
 

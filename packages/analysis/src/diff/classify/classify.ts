@@ -22,8 +22,6 @@ import { isBroaderRule, printWithPods, reachesExtraBackend } from './compare-bac
 import { changedDetailFindings, involvesGatewayRoute, weakenedGuards } from './compare-guards.ts'
 import type { ClassifyContext, DiffFinding } from './diff-finding.ts'
 
-export type { ClassifyContext, DiffFinding } from './diff-finding.ts' // MOVED
-
 /** Classifies the difference between two answers. Returns an empty list if they are equivalent. */
 export function classifyDifference(
   oldAnswer: AccessAnswer,

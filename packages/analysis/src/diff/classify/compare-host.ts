@@ -8,11 +8,13 @@
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, sampleInternetAddress } from '../../engine/client.ts'
-import { type AccessAnswer, type AccessPath, addressFiltersOf, evaluateClientAccess } from '../evaluate/answer.ts'
+import { type AccessPath, addressFiltersOf, evaluateClientAccess } from '../evaluate/access-path.ts'
+import type { AccessAnswer } from '../evaluate/answer.ts'
 import type { PathsByEntryPoint, RequestEvaluator } from '../evaluate/entry-points.ts'
 import { sampleAddressesForCidrs, sampleCredentialSets } from '../samples/clients.ts'
 import type { HostRequests } from '../samples/sample-requests.ts'
-import { type ClassifyContext, classifyDifference, type DiffFinding } from './classify.ts'
+import { classifyDifference } from './classify.ts'
+import type { ClassifyContext, DiffFinding } from './diff-finding.ts'
 
 /** A finding, with the request, the client and the two answers that produced it. */
 export interface RequestFinding {

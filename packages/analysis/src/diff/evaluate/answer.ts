@@ -7,8 +7,6 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
-export { type AccessPath, type AddressFilter, addressFiltersOf, evaluateClientAccess } from './access-path.ts' // MOVED
-
 /** Whether one client is admitted, and which backends it reaches. */
 export interface AccessAnswer {
   /** `partly` means that only some connections succeed, and `unknown` that the input does not determine the result. */

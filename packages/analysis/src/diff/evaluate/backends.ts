@@ -4,7 +4,7 @@
 import { keyOf, type ObjectRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
-import { declaredPorts } from '../../input/pod-index.ts'
+import { declaredPorts } from '../../input/pod-ports.ts'
 import { workloadIndexOf, workloadPortsOf } from '../samples/workloads.ts'
 import type { ReachedBackend } from './answer.ts'
 

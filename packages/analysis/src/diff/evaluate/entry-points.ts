@@ -20,7 +20,7 @@ import { type ControllerSimulation, simulateController, simulateIngressesOnly } 
 import { prepareModelForSimulation, withDummyPassword } from '../../engine/auth-requirements.ts'
 import { listIngressPathRules } from '../../engine/ingress-rules.ts'
 import { memoizeByIdentity } from '../../input/completeness.ts'
-import type { AccessPath } from './answer.ts'
+import type { AccessPath } from './access-path.ts'
 import { type RankedEntryPoint, routeRank, simulatedRank } from './host-ranks.ts'
 import { isServed, unservedObjects } from './served-objects.ts'
 import type { DiffSide } from './sides.ts'
@@ -32,9 +32,6 @@ import {
   specGatewaysByHostname,
 } from './spec-entry-points.ts'
 import { evaluateRouteBySpec } from './specified-paths.ts'
-
-export { unservedObjects, unsimulatedIngresses } from './served-objects.ts' // MOVED
-export { specGatewaysByHostname } from './spec-entry-points.ts' // MOVED
 
 /** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
 export type PathsByEntryPoint = ReadonlyMap<string, readonly AccessPath[]>

@@ -7,8 +7,9 @@ import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { inferGatewayAccess, inferIngressScope, isAllowlistKey } from '../../input/access.ts'
 import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
-import { isAccessControlKey, vendorAnnotations } from '../../input/vendor-objects.ts'
-import type { AccessPath, Guard } from './answer.ts'
+import { isAccessControlKey, vendorAnnotations } from '../../input/vendor-annotations.ts'
+import type { AccessPath } from './access-path.ts'
+import type { Guard } from './answer.ts'
 
 /** Which clients can reach the load balancer of an Ingress or Gateway, and the objects that determine this. */
 export interface Exposure {

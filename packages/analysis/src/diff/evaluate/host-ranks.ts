@@ -5,7 +5,7 @@
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
 import type { ControllerSimulation } from '@kubewire/nginx-gen/internal'
 import { memoizeByIdentity } from '../../input/completeness.ts'
-import type { AccessPath } from './answer.ts'
+import type { AccessPath } from './access-path.ts'
 
 /** How specifically an entry point matches a host. The values agree with those of `rankHostMatch`. */
 export const hostRanks: Readonly<Record<'exact' | 'wildcard' | 'anyHost' | 'unmatched', number>> = {

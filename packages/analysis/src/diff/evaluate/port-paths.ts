@@ -3,18 +3,20 @@
 
 import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
-import { findPortByNumber } from '../../engine/explain-context.ts'
+import { findPortByNumber } from '../../engine/service-addresses.ts'
 import { hasInternalLoadBalancer } from '../../input/access.ts'
-import { gatewayRoutesOf, servedStreams } from '../../input/gateway-input.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { describeHostPorts } from '../../input/host-ports.ts'
 import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
+import { servedStreams } from '../../input/served-routes.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { objectsByName } from '../samples/workloads.ts'
-import type { AccessAnswer, AccessPath } from './answer.ts'
+import type { AccessPath } from './access-path.ts'
+import type { AccessAnswer } from './answer.ts'
 import { printBackend, resolveReachedBackend } from './backends.ts'
+import { annotatedProtections, gatewayExposure } from './exposure.ts'
 import type { DiffSide } from './sides.ts'
-import { annotatedProtections, gatewayExposure } from './specified-paths.ts'
 
 /**
  * A network path to an exposed port. It inherits `addressFilters`, the source ranges that a client must pass, and

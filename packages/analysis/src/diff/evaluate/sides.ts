@@ -10,20 +10,14 @@ import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { nginxAnnotationPrefix } from '../../engine/ingress-rules.ts'
 import { isAnalysedKind } from '../../input/api-versions.ts'
-import {
-  controllerConfigMaps,
-  type InferredController,
-  inferMainController,
-  otherNginxClasses,
-} from '../../input/find-controller.ts'
+import { controllerConfigMaps } from '../../input/controller-config-map.ts'
+import { type InferredController, inferMainController, otherNginxClasses } from '../../input/find-controller.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
 import { buildAssumedSecrets } from '../../input/referenced-secrets.ts'
 import { toInput } from '../../input/to-input.ts'
-import { vendorAnnotations } from '../../input/vendor-objects.ts'
+import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import { assumedServices } from './assumed-services.ts'
-
-export { unknownPortsLabel } from './assumed-services.ts' // MOVED
 
 /**
  * One input of a diff, prepared for simulation. The inherited fields describe the main controller: the simulated

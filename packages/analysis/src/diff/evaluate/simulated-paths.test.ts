@@ -4,7 +4,7 @@ import { controllerSettings, secret } from '../../testing/changes.ts'
 import { configMap, gateway, ingress, object, route, routeRuleTo, service } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { sampleClientAddresses, sampleClientsAt } from '../classify/compare-host.ts'
-import { evaluateClientAccess } from './answer.ts'
+import { evaluateClientAccess } from './access-path.ts'
 import { createRequestEvaluator } from './entry-points.ts'
 import { prepareDiffSides } from './sides.ts'
 

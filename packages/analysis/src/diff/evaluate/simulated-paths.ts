@@ -14,7 +14,8 @@ import type { ControllerSimulation, RequestBranch } from '@kubewire/nginx-gen/in
 import { extractAccessControls } from '../../engine/auth-requirements.ts'
 import { servicesExposingNginx, servicesWithSnat } from '../../engine/client-address.ts'
 import { hasInternalLoadBalancer } from '../../input/access.ts'
-import type { AccessAnswer, AccessPath, Guard } from './answer.ts'
+import type { AccessPath } from './access-path.ts'
+import type { AccessAnswer, Guard } from './answer.ts'
 import { answerWithoutBackend } from './answer-without-backend.ts'
 import { unknownPortsLabel } from './assumed-services.ts'
 import { printBackend, resolveReachedBackend } from './backends.ts'
@@ -22,8 +23,6 @@ import { corsDetails } from './cors.ts'
 import { buildRequestGuards, certificateHeaderGuards, clientAddressGuard } from './protections.ts'
 import { nonDefaultSettings, proxyDetails } from './request-details.ts'
 import { ingressMatchOf, type RuleMatch, routeMatchOf, type Simulation } from './rule-match.ts'
-
-export { answerWithoutBackend } from './answer-without-backend.ts' // MOVED
 
 /** What all branches of a request have in common. */
 interface MatchedRequest extends Simulation {

@@ -14,10 +14,11 @@ import {
 import { memoizeByIdentity } from '../../input/completeness.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
+import { ingressExposure } from './exposure.ts'
 import { hostRanks, type RankedEntryPoint, routeHostnames } from './host-ranks.ts'
 import { unsimulatedIngresses } from './served-objects.ts'
 import type { DiffSide } from './sides.ts'
-import { evaluateIngressesBySpec, ingressExposure } from './specified-paths.ts'
+import { evaluateIngressesBySpec } from './specified-paths.ts'
 
 /**
  * Returns a function that evaluates a request against the Ingresses that are not simulated: those of other classes, and

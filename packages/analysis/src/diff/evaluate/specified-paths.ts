@@ -14,15 +14,14 @@ import { externalAuthRequirements } from '../../engine/auth-requirements.ts'
 import { chooseRule } from '../../engine/http-route-match.ts'
 import { matchingRules } from '../../engine/ingress-by-spec.ts'
 import { type IngressPathRule, rankHostMatch } from '../../engine/ingress-rules.ts'
-import { backendRefsWithWeight, routeManifest } from '../../input/gateway-input.ts'
+import { routeManifest } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import type { AccessAnswer, AccessPath, Guard, MatchedRule, ReachedBackend } from './answer.ts'
+import { backendRefsWithWeight } from '../../input/served-routes.ts'
+import type { AccessPath } from './access-path.ts'
+import type { AccessAnswer, Guard, MatchedRule, ReachedBackend } from './answer.ts'
 import { printBackend, resolveReachedBackend } from './backends.ts'
 import { annotatedProtections, gatewayExposure, ingressExposure } from './exposure.ts'
 import { routeRuleFilters, vendorFilterGuards, vendorPolicyGuards } from './vendor-guards.ts'
-
-export { annotatedProtections, type Exposure, gatewayExposure, ingressExposure } from './exposure.ts' // MOVED
-export { routeFilterGuards, vendorFilterGuards, vendorPolicyGuards } from './vendor-guards.ts' // MOVED
 
 /**
  * Returns a network path for each Ingress rule that matches the request best. If several match equally well, the

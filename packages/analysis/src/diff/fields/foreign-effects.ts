@@ -4,7 +4,8 @@
 // (`answer`). The caller reports the effects that differ between the two sets.
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
-import { controllerConfigMaps, type InferredController } from '../../input/find-controller.ts'
+import { controllerConfigMaps } from '../../input/controller-config-map.ts'
+import type { InferredController } from '../../input/find-controller.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { effectPerField } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'

@@ -5,11 +5,12 @@ import { printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewayRoute, gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { appliedObjects } from '@kubewire/kube-model/infer'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
-import { servedRules } from '../../input/gateway-input.ts'
+import { servedRules } from '../../input/served-routes.ts'
 import { type DiffSide, hasGatewayObjects, isGatewayApiMigration } from '../evaluate/sides.ts'
 import { diffEffects, type EffectChange, effectPerField, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
-import { describeMigrationLimits, describeUnservedRoutes, gatewayErrorEffects } from './gateway-gaps.ts'
+import { gatewayErrorEffects } from './gateway-errors.ts'
+import { describeMigrationLimits, describeUnservedRoutes } from './gateway-gaps.ts'
 
 /** The result of `diffGateways`. */
 export interface GatewayDiff {

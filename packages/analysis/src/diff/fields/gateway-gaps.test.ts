@@ -12,7 +12,8 @@ import {
   service,
 } from '../../testing/objects.ts'
 import { prepareDiffSides } from '../evaluate/sides.ts'
-import { describeMigrationLimits, describeUnservedRoutes, gatewayErrorEffects } from './gateway-gaps.ts'
+import { gatewayErrorEffects } from './gateway-errors.ts'
+import { describeMigrationLimits, describeUnservedRoutes } from './gateway-gaps.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
 const routed = [edge(), route('x', [routeRuleTo('tea')])]

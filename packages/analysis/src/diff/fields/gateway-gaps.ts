@@ -6,11 +6,9 @@ import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { gatewayFaults, hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printCountAndNames } from '../../input/describe-skipped.ts'
-import { servedRules } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
+import { servedRules } from '../../input/served-routes.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
-
-export { gatewayErrorEffects } from './gateway-errors.ts' // MOVED
 
 /**
  * Returns lines for the report's "not compared" list. They name the routes that receive no requests, because an Ingress

@@ -16,7 +16,7 @@ import {
 } from '@kubewire/kube-model'
 import { nodeAddressCidrs, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { endpointDeterminingFields, endpointSlicesOf } from '../../input/slices-of.ts'
-import { vendorAnnotations } from '../../input/vendor-objects.ts'
+import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, effectPerField } from '../report/effect.ts'
 import { emptyListText, flattenValue } from '../report/flatten-value.ts'

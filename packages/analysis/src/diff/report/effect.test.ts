@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { diffEffects, type ObservedEffect, printChanges } from './effect.ts'
+import { diffEffects, type ObservedEffect } from './effect.ts'
+import { printChanges } from './print-changes.ts'
 
 const before = [
   { subject: 'tea', question: 'A', answer: '10.96.4.4' },

@@ -5,8 +5,6 @@
 import { compareText, groupBy } from '@kubewire/kube-model'
 import { flattenValue } from './flatten-value.ts'
 
-export { printChanges } from './print-changes.ts' // MOVED
-
 /** One observable behaviour of a cluster: a query, packet, request or setting, and its result. */
 export interface ObservedEffect {
   /** The name that changes are grouped under, such as `Service shop/tea`, a host or a DNS name. */

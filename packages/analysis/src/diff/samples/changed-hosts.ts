@@ -7,7 +7,7 @@ import { backendsByName, type Model, type Server, settings } from '@kubewire/ngi
 import { servicesExposingNginx, servicesWithSnat } from '../../engine/client-address.ts'
 import { listIngressPathRules } from '../../engine/ingress-rules.ts'
 import type { Input } from '../../input/input.ts'
-import { sampleHostnameOf } from './sample-requests.ts'
+import { sampleHostnameOf } from './ingress-samples.ts'
 import { workloadIndexOf, workloadPortsOf } from './workloads.ts'
 
 /** One side of a diff: its input, and the nginx configuration (model) of each simulated controller. */

@@ -3,13 +3,11 @@
 // a synthetic Pod with exactly the selected labels. Called by policy-checks.ts.
 
 import { type Labels, printRef } from '@kubewire/kube-model'
-import type { KnownPod } from '../../input/pod-index.ts'
+import type { KnownPod } from '../../input/known-pods.ts'
 import { type FlowEnd, type PolicyPeer, typicalDnsPod } from '../../policy/network-policy.ts'
 import { uniqueByJsonKey } from './clients.ts'
 import { type SampleNamespace, sampleLabelSets, sampleNamespaces, syntheticNamespaceName } from './selector-samples.ts'
 import type { WorkloadIndex } from './workloads.ts'
-
-export { sampleLabelSets } from './selector-samples.ts' // MOVED
 
 /** One end of a sample connection, such as a workload or a synthetic Pod. */
 export interface SampleConnectionEnd {

@@ -5,7 +5,7 @@
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
 import { rangesContain } from '../../engine/client.ts'
-import { peerOf } from '../../engine/explain-context.ts'
+import { peerOf } from '../../engine/peers.ts'
 import {
   type Direction,
   type FlowEnd,
@@ -16,13 +16,13 @@ import {
 import { sampleAddressesForCidrs, uniqueByJsonKey } from './clients.ts'
 import {
   type SampleConnectionEnd,
-  sampleLabelSets,
   samplePeerPods,
   syntheticPodEnd,
   type WorkloadSides,
   workloadConnectionEnd,
 } from './pod-classes.ts'
 import { portsToCheck, sampleRulePorts } from './sample-ports.ts'
+import { sampleLabelSets } from './selector-samples.ts'
 import { policyRelevantState } from './service-pairs.ts'
 
 /** The connections to check in one direction for the Pod under test. */

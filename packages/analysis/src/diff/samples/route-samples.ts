@@ -2,7 +2,7 @@
 // that sample-requests.ts expands into requests for `diff` and `ingress compare`.
 
 import type { ResolvedMatch, ValueMatch } from '@kubewire/kube-model/gateway'
-import type { ServedRule } from '../../input/gateway-input.ts'
+import type { ServedRule } from '../../input/served-routes.ts'
 import { regexExample } from '../../layers/regex-example.ts'
 import { corsConditions, examplePaths, type RequestConditions, type RuleSample } from './sample-requests.ts'
 

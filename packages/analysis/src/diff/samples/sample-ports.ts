@@ -1,7 +1,7 @@
 // Chooses the ports on which `diff` tests a connection against the NetworkPolicies of the old and the new input (the
 // two sides). Ports that the rules treat alike need only one sample. Called by policy-checks.ts.
 
-import { declaredPorts } from '../../input/pod-index.ts'
+import { declaredPorts } from '../../input/pod-ports.ts'
 import type { PolicyRule } from '../../policy/network-policy.ts'
 import { uniqueByJsonKey } from './clients.ts'
 import type { SampleConnectionEnd } from './pod-classes.ts'

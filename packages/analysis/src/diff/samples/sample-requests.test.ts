@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { inferMainController } from '../../input/find-controller.ts'
-import { servedRules } from '../../input/gateway-input.ts'
+import { servedRules } from '../../input/served-routes.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
 import { gateway, ingress, object, route, routeRuleTo, service } from '../../testing/objects.ts'
-import { buildHostRequests, routeSamples, serverSamples } from './sample-requests.ts'
+import { serverSamples } from './ingress-samples.ts'
+import { routeSamples } from './route-samples.ts'
+import { buildHostRequests } from './sample-requests.ts'
 
 const https = { name: 'https', protocol: 'HTTPS', port: 8443, tls: { certificateRefs: [{ name: 'tls' }] } }
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })

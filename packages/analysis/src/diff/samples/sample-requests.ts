@@ -9,9 +9,6 @@ import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { regexExample } from '../../layers/regex-example.ts'
 import { uniqueByJsonKey } from './clients.ts'
 
-export { ingressPathSample, sampleHostnameOf, samplesFromSpec, serverSamples } from './ingress-samples.ts' // MOVED
-export { routeSamples } from './route-samples.ts' // MOVED
-
 /** The host, ports, paths and conditions that one rule matches. */
 export interface RuleSample {
   readonly hostname: string

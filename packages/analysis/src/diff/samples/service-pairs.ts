@@ -4,7 +4,7 @@
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { dnsAndInternetCallees } from '../../engine/connections.ts'
-import { peerOf } from '../../engine/explain-context.ts'
+import { peerOf } from '../../engine/peers.ts'
 import type { Direction, FlowEnd } from '../../policy/network-policy.ts'
 import type { WorkloadIndex } from './workloads.ts'
 

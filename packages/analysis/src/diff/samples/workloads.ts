@@ -8,7 +8,7 @@ import { createExplainContext, type ExplainContext } from '../../engine/explain-
 import { memoizeByIdentity } from '../../input/completeness.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import type { KnownPod } from '../../input/pod-index.ts'
+import type { KnownPod } from '../../input/known-pods.ts'
 
 /** The workloads and Service ports of one input. */
 export interface WorkloadIndex {

@@ -15,9 +15,9 @@ import {
   type NamedDigests,
   titledListLines,
 } from './changed-values.ts'
+import { configuresProxy, nameWithoutKustomizeHash } from './known-proxies.ts'
 import { accessSettingNames, looksLikeAccessControl } from './may-be-harmless.ts'
 import { comparableContentOf } from './not-modelled.ts'
-import { configuresProxy, nameWithoutKustomizeHash } from './uncompared.ts'
 
 /**
  * Returns the report lines for changed application settings.

@@ -5,7 +5,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { trafficAnnotations } from '../../input/vendor-objects.ts'
+import { trafficAnnotations } from '../../input/vendor-annotations.ts'
 import { compareDigests, type NamedDigests } from './changed-values.ts'
 
 /** An object's name and content. A name occurs several times if the input defines the object more than once. */

@@ -7,7 +7,7 @@ import { isAnalysedKind } from '../../input/api-versions.ts'
 import { digestOf } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { vendorAnnotations } from '../../input/vendor-objects.ts'
+import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import { type ChangedValues, compareDigests, type DigestsByPath, type NamedDigests } from './changed-values.ts'
 
 /**

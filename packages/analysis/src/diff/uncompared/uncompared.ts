@@ -18,8 +18,6 @@ import { vendorAnnotationChanges } from './object-values.ts'
 import { nameWithoutVersion } from './remote-bases.ts'
 import { labelsUsedBySelectors } from './selected-labels.ts'
 
-export { configuresProxy, nameWithoutKustomizeHash } from './known-proxies.ts' // MOVED
-
 /**
  * The parts of an input that are compared as text and not simulated, keyed by their title in the report. Each function
  * returns the name of every object or file in its part, with digests of its values. `allObjects` contains the objects

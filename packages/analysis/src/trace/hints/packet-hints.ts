@@ -3,17 +3,11 @@
 
 import { buildRuleset, explainPacket, type Packet, simulatePacket } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, type Explanation, sortedObjects } from '@kubewire/kube-model'
-import {
-  createExplainContext,
-  type ExplainContext,
-  externalAddresses,
-  findPortByNumber,
-  isNodePeer,
-  peerAt,
-  servicesWithAddress,
-} from '../../engine/explain-context.ts'
+import { createExplainContext, type ExplainContext } from '../../engine/explain-context.ts'
 import { runPlan } from '../../engine/hops.ts'
+import { isNodePeer, peerAt } from '../../engine/peers.ts'
 import { nextStep, type ServiceCall } from '../../engine/plan.ts'
+import { externalAddresses, findPortByNumber, servicesWithAddress } from '../../engine/service-addresses.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
 import { localAddresses, type ProxySettings, proxyOptionsOf, selectedNodeOf } from '../../input/proxy-input.ts'

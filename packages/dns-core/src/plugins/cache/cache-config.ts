@@ -9,8 +9,8 @@ import {
   parseIntegerOrError,
   readDurationArgument,
   readIntegerArgument,
-  zonesOrBlockDefault,
-} from '../shared/zone-arguments.ts'
+} from '../shared/number-arguments.ts'
+import { zonesOrBlockDefault } from '../shared/zone-arguments.ts'
 
 /** The capacity and the TTL limits, in seconds, of the success cache or the denial cache (NXDOMAIN and NODATA). */
 export interface CacheLimits {

@@ -4,8 +4,8 @@
 // - Its eviction keys name the Services or addresses that it depends on, so that a cluster change evicts only the
 //   affected items. For example, the reply for `web.shop.svc.cluster.local` has the eviction key `shop/web`.
 
+import type { ChangedNames } from '../../kube/apply-change.ts'
 import { evictionKeyOf, evictionKeysOfChange, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
-import type { ChangedNames } from '../../kube/zone-index.ts'
 import type { ZoneOptions } from '../../kube/zone-options.ts'
 import { foldName, longestMatchingZone, type Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'

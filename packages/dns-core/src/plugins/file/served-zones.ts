@@ -11,11 +11,12 @@ import { failOutcome, next, type Outcome, replyOutcome, whenResolved } from '../
 import { exceedsCnameLimit, queryForCnameTarget } from '../../message/query.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { decodeZoneText } from '../../zone/split-zone-text.ts'
 import { parseZoneFile, type ZoneData, zoneSerial } from '../../zone/zone-data.ts'
+import { decodeZoneText } from '../../zone/zone-escapes.ts'
 import { lookupZoneData, type ZoneResult } from '../../zone/zone-lookup.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
-import { fallsThrough, parseDurationOrError } from '../shared/zone-arguments.ts'
+import { parseDurationOrError } from '../shared/number-arguments.ts'
+import { fallsThrough } from '../shared/zone-arguments.ts'
 
 /** How often zone files are checked for changes if the Corefile has no `reload` line. */
 export const defaultReloadMs = 60_000

@@ -12,10 +12,9 @@ import { parseGoIp } from '../../kube/go-ip.ts'
 import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import { parseRcodeMnemonic } from '../shared/mnemonics.ts'
-import { parseIntegerOrError, pathAtRoot, readDurationArgument, readIntegerArgument } from '../shared/zone-arguments.ts'
+import { parseIntegerOrError, readDurationArgument, readIntegerArgument } from '../shared/number-arguments.ts'
+import { pathAtRoot } from '../shared/zone-arguments.ts'
 import { parseUpstream, upstreamHostNameOf } from './upstream-address.ts'
-
-export { parseUpstream } from './upstream-address.ts' // MOVED
 
 /** How the next upstream is chosen. */
 export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'

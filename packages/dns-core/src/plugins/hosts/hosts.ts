@@ -12,15 +12,9 @@ import { addressRecord, nameRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { authoritativeReply } from '../../message/reply.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
+import { parseDurationOrError, parseIntegerOrError } from '../shared/number-arguments.ts'
 import { pollEvery } from '../shared/poll-every.ts'
-import {
-  fallsThrough,
-  fallthroughZones,
-  parseDurationOrError,
-  parseIntegerOrError,
-  pathAtRoot,
-  zonesOrBlockDefault,
-} from '../shared/zone-arguments.ts'
+import { fallsThrough, fallthroughZones, pathAtRoot, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
 import { countEntries, type HostsTable, lookUpAddresses, mayHaveNamesUnder, parseHosts } from './hosts-table.ts'
 
 interface HostsConfig {

@@ -8,7 +8,8 @@ import { deepEqual, parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { isValidName, type Name } from '../../message/name.ts'
-import { fallthroughZones, readIntegerArgument, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
+import { readIntegerArgument } from '../shared/number-arguments.ts'
+import { fallthroughZones, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
 
 export interface GatewayDirectiveConfig {
   readonly zones: readonly Name[]

@@ -5,7 +5,7 @@
 // `context.lookup` queries the whole server, and `context.next` only the plugins after this one. `Eventually<T>` is a T
 // or a promise of one, and `whenResolved` is its `then`.
 
-import type { PluginContext, PluginPorts } from '../../extension/define-plugin.ts'
+import type { PluginContext, PluginPorts } from '../../extension/plugin-spec.ts'
 import { absoluteName, foldName, isUnder, isValidName, type Name } from '../../message/name.ts'
 import { type Eventually, whenResolved } from '../../message/outcome.ts'
 import { type Query, queryForCnameTarget } from '../../message/query.ts'

@@ -10,14 +10,12 @@ import type { ClusterAccess, WatchRequest, WatchScope } from '../../kube/cluster
 import { isReverseName, type PodMode, type ZoneOptions } from '../../kube/zone-options.ts'
 import type { Name } from '../../message/name.ts'
 import {
-  fallthroughZones,
   goSyntaxError,
   parseDurationOrError,
   parseIntegerOrError,
-  parseZoneArguments,
   readIntegerWithoutPosition,
-  zonesOrBlockDefault,
-} from '../shared/zone-arguments.ts'
+} from '../shared/number-arguments.ts'
+import { fallthroughZones, parseZoneArguments, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
 
 /** The settings of the `kubernetes` directive. */
 export interface KubernetesConfig {

@@ -10,8 +10,9 @@ import { absoluteName, foldName, type Name } from '../../message/name.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rrType } from '../../message/record-types.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
+import { readDurationArgument } from '../shared/number-arguments.ts'
 import { pollEvery } from '../shared/poll-every.ts'
-import { pathAtRoot, readDurationArgument } from '../shared/zone-arguments.ts'
+import { pathAtRoot } from '../shared/zone-arguments.ts'
 
 /** The weight file and its reload interval. */
 export interface WeightFileConfig {

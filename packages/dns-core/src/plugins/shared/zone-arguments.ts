@@ -5,16 +5,6 @@ import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
 import { foldName, isUnder, type Name } from '../../message/name.ts'
 
-export {
-  goSyntaxError,
-  parseDurationOrError,
-  parseIntegerOrError,
-  readDurationArgument,
-  readDurationWithoutPosition,
-  readIntegerArgument,
-  readIntegerWithoutPosition,
-} from './number-arguments.ts' // MOVED
-
 /** Returns the zones in `args`, or the server block's zones if there are no arguments. */
 export function zonesOrBlockDefault(input: ConfigureInput, args: readonly DirectiveToken[]): readonly Name[] {
   return args.length === 0 ? input.block.zones : parseZoneArguments(args)

@@ -8,8 +8,6 @@ import { createExecCredentialProvider } from './exec-credentials.ts'
 import { normalizeServerUrl } from './kubeconfig.ts'
 import { type LoadedKubeConfig, withoutExecPlugin } from './kubeconfig-view.ts'
 
-export { contextView, type LoadedKubeConfig } from './kubeconfig-view.ts' // MOVED
-
 /**
  * Returns the server and credentials of the current context. If `config` has `getCurrentContext`, as client-node's
  * does, selecting another context later has no effect on them. The HTTP client calls `credentials` for each request,

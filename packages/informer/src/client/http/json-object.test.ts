@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { createObjectParser, findClosingQuote, findValueEnd } from './json-object.ts'
+import { createObjectParser } from './json-object.ts'
+import { findClosingQuote, findValueEnd } from './json-scan.ts'
 
 const fields = [{ manager: 'a', fieldsV1: { 'f:spec': { 'k:{"port":80}': { '.': {} } } } }]
 

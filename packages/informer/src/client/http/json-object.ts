@@ -17,8 +17,6 @@ import {
   quote,
 } from './json-scan.ts'
 
-export { findClosingQuote, findValueEnd } from './json-scan.ts' // MOVED
-
 const managedFieldsStart = Buffer.from('"managedFields":[')
 const metadataKey = Buffer.from('"metadata"')
 

@@ -15,7 +15,7 @@ import type { MatchEntry, RulesEntry } from '../../generate/routing/gateway-entr
 import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from '../../generate/routing/path-index.ts'
 import { toPathPattern } from '../../generate/routing/split.ts'
 import { byteLength } from '../../language/syntax/byte-length.ts'
-import { anchorRegex } from '../../read/model/gateway.ts'
+import { anchorRegex } from '../../read/model/gateway-values.ts'
 import type { Server } from '../../read/model/server.ts'
 import { type AccessChange, addsProtection } from './path-access.ts'
 import type { MatchAccessChange, RouteAttachment } from './route-changes.ts'

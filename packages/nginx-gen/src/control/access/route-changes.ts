@@ -9,13 +9,8 @@ import { deepEqual } from '@kubewire/kube-model'
 import type { ResolvedMatch, ResolvedRoute, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
 import { resolveEffectiveTarget } from '../../generate/routing/target-features.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
-import {
-  extensionRefKey,
-  type GatewayModel,
-  type GatewayPort,
-  gatewayBackendName,
-  isSetExplicitly,
-} from '../../read/model/gateway.ts'
+import type { GatewayModel, GatewayPort } from '../../read/model/gateway.ts'
+import { extensionRefKey, gatewayBackendName, isSetExplicitly } from '../../read/model/gateway-keys.ts'
 import { type AccessChange, addsProtection, compareAccess, openAccess, type PathAccess } from './path-access.ts'
 import { type HasAnnotation, readAccess, type SettingsPair, withoutInheritedChanges } from './read-access.ts'
 

@@ -19,7 +19,8 @@ import { parseSettings } from '../../read/config-map/parse.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/extended-options.ts'
-import { createNamespaceFilter, findInvalidField, ownClass } from '../../read/translate/select.ts'
+import { findInvalidField } from '../../read/translate/inspect-ingress.ts'
+import { createNamespaceFilter, ownClass } from '../../read/translate/select.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { overlapError } from './path-overlap.ts'
 import { regexWarnings } from './regex-warnings.ts'
@@ -166,5 +167,3 @@ function allowWith(warnings: readonly string[]): Admission {
 function rejectWith(message: string): Admission {
   return { isAllowed: false, message, warnings: [], configBytes: 0 }
 }
-
-export { strictPathError } from './standalone-checks.ts' // MOVED

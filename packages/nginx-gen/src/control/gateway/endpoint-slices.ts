@@ -13,7 +13,7 @@ import {
 } from '@kubewire/kube-model'
 import { type GatewayOptions, portsConfigMapOf } from '../../read/flags/gateway-options.ts'
 import { indexEndpointSlices } from '../../read/translate/endpoints.ts'
-import { parsePortsConfigMap, passthroughSocket } from '../../read/translate/gateway-ports.ts'
+import { parsePortsConfigMap, passthroughSocket } from '../../read/translate/gateway-sockets.ts'
 import { type InfrastructureWrite, isGatewayService, socketOf } from './service-identity.ts'
 
 const managedBy = { 'endpointslice.kubernetes.io/managed-by': 'ingress-ts.kubewire' } as const

@@ -12,7 +12,7 @@ import type { ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { resourceLimits } from '../../read/flags/budgets.ts'
 import { gatewayPortRange } from '../../read/flags/gateway-options.ts'
 import type { Model } from '../../read/model/model.ts'
-import { listenersBySocket, parsePortsConfigMap } from '../../read/translate/gateway-ports.ts'
+import { listenersBySocket, parsePortsConfigMap } from '../../read/translate/gateway-sockets.ts'
 import { type InfrastructureWrite, socketOf } from './service-identity.ts'
 
 /**

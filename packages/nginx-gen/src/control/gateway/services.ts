@@ -176,6 +176,3 @@ function comparedFields({ metadata, spec }: Service): unknown {
     spec?.ports?.map(({ name, port, targetPort }) => `${name} ${port} ${targetPort}`).sort(),
   ]
 }
-
-export { planGatewaySlices } from './endpoint-slices.ts' // MOVED
-export { gatewayServiceName, type InfrastructureWrite, isGatewayService } from './service-identity.ts' // MOVED

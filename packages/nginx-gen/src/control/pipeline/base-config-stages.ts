@@ -9,9 +9,9 @@
 // certificates, or also the routing table. A `Model` is the translated cluster that is rendered: its servers, backends
 // and Gateways. An `extension` is the user's `--extension` module, whose `transform` may edit the tree of nginx.conf.
 
+import { recordsPassthroughSessions } from '../../generate/nginx-conf/passthrough-sessions.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
-import { recordsPassthroughSessions } from '../../generate/nginx-conf/sessions.ts'
 import { njsScriptFileName, type StreamNginxOptions } from '../../generate/nginx-conf/stream-nginx.ts'
 import { headlessPassthroughBackends } from '../../generate/nginx-conf/stream-script.ts'
 import { renderBaseConfig, renderCompleteConfig } from '../../generate/routing/base-config.ts'

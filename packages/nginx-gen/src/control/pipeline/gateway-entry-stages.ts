@@ -10,15 +10,15 @@
 
 import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
-import { rulesKey } from '../../generate/routing/gateway-entry.ts'
-import { renderRoute } from '../../generate/routing/gateway-rules.ts'
 import {
-  challengeKeys,
   type EntrySource,
   printEntry,
   type RouteMatches,
   splitEntryIntoParts,
-} from '../../generate/routing/gateway-table.ts'
+} from '../../generate/routing/gateway-entry-parts.ts'
+import { rulesKey } from '../../generate/routing/gateway-keys.ts'
+import { renderRoute } from '../../generate/routing/gateway-rules.ts'
+import { challengeKeys } from '../../generate/routing/gateway-table.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { ServedListener, ServedRoute } from './gateway-tables.ts'

@@ -22,18 +22,17 @@ import {
   policiesWithAncestors,
   resolveClassesAndGateways,
 } from '@kubewire/kube-model/internal/gateway'
-import { findIngressHost, gatewayFaults } from '../../generate/routing/gateway-problems.ts'
-import { invalidSharedListeners } from '../../generate/routing/gateway-table.ts'
+import { invalidSharedListeners } from '../../generate/routing/gateway-placeholders.ts'
+import { gatewayFaults } from '../../generate/routing/gateway-problems.ts'
+import { findIngressHost } from '../../generate/routing/ingress-hosts.ts'
 import { buildListenerClaimants, isMultiTenant } from '../../read/claims/gateway-claims.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
-import { type GatewayModel, routerPortKey } from '../../read/model/gateway.ts'
-import {
-  buildResolverOptions,
-  GatewayResourceCollector,
-  servesGateways,
-  withGatewayParts,
-} from '../../read/translate/gateway.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
+import { routerPortKey } from '../../read/model/gateway-keys.ts'
+import { servesGateways, withGatewayParts } from '../../read/translate/gateway.ts'
 import { buildGatewayHttpPorts } from '../../read/translate/gateway-ports.ts'
+import { buildResolverOptions } from '../../read/translate/gateway-resolver-options.ts'
+import { GatewayResourceCollector } from '../../read/translate/gateway-resources.ts'
 import { buildGatewayPassthroughs, buildGatewayStreams } from '../../read/translate/gateway-streams.ts'
 import type { PipelineStage } from '../graph/graph.ts'
 import { diagnoseStreamRoutes } from './diagnostics.ts'

@@ -7,7 +7,7 @@
 import { printRef } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { type AttachedRoute, withShadowedByGateway } from '@kubewire/kube-model/internal/gateway'
-import { withAccessConflicts, withShadowedCondition } from '../../generate/routing/gateway-problems.ts'
+import { withAccessConflicts, withShadowedCondition } from '../../generate/routing/route-conflicts.ts'
 import { attachmentKeys, withAcmeChallenges } from '../../generate/routing/solver-routes.ts'
 import { buildRouteClaimant } from '../../read/claims/gateway-claims.ts'
 import { type RestrictedRoute, routeWithoutRejectedHosts, withForeignHosts } from '../../read/claims/without-claims.ts'

@@ -18,11 +18,13 @@ import {
   resolveRoute,
   type routeKinds,
 } from '@kubewire/kube-model/internal/gateway'
-import { rejectedHostEntries } from '../../generate/routing/gateway-table.ts'
+import { rejectedHostEntries } from '../../generate/routing/gateway-placeholders.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
-import { anchoredRouteRegexes } from '../../read/model/gateway.ts'
-import { buildResolverOptions, type ExtensionRefCache, GatewayResourceCollector } from '../../read/translate/gateway.ts'
+import { anchoredRouteRegexes } from '../../read/model/gateway-values.ts'
+import type { ExtensionRefCache } from '../../read/translate/gateway-extensions.ts'
+import { buildResolverOptions } from '../../read/translate/gateway-resolver-options.ts'
+import { GatewayResourceCollector } from '../../read/translate/gateway-resources.ts'
 import type { PipelineStage } from '../graph/graph.ts'
 import { getObjectByKey } from '../graph/inputs.ts'
 import { addRoutingEntryStages, routingTableKeysOf } from './gateway-entry-stages.ts'

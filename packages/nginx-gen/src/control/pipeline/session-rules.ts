@@ -5,10 +5,11 @@
 // incrementally. `memoizeByIdentity` caches a function's result for each argument.
 
 import { effectiveSourceRanges } from '../../generate/nginx-conf/gateway-streams.ts'
-import { listenerKey } from '../../generate/routing/gateway-entry.ts'
+import { listenerKey } from '../../generate/routing/gateway-keys.ts'
 import { gatewayEntriesOf } from '../../generate/routing/gateway-match.ts'
 import type { RouteTable } from '../../generate/routing/table.ts'
-import { type GatewayStream, routerPortKey } from '../../read/model/gateway.ts'
+import type { GatewayStream } from '../../read/model/gateway.ts'
+import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import type { Model } from '../../read/model/model.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { parseOwnerAndServices } from '../../read/model/session.ts'

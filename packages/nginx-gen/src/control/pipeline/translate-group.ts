@@ -5,7 +5,7 @@
 // needs a server block or a stream block goes into the *base configuration* (nginx.conf) instead.
 
 import { objectKey, type Problem } from '@kubewire/kube-model'
-import { indexIngressHosts } from '../../generate/routing/gateway-problems.ts'
+import { indexIngressHosts } from '../../generate/routing/ingress-hosts.ts'
 import { wwwRedirectsNeedBlocks } from '../../generate/routing/plan-hosts.ts'
 import { buildRoutingTable } from '../../generate/routing/routing.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'

@@ -5,7 +5,7 @@
 // apart, because a snippet can cause any message. So the search for the invalid object yields only suspects. To be
 // confirmed, a suspect must fail a test, while a control test without it passes both before and after.
 
-import type { Rejection } from './isolate.ts'
+import type { Rejection } from './match-error.ts'
 
 /** Runs `nginx -t` on one fixed configuration. Resolves to `undefined` if nginx accepts it. */
 export type ConfigCheck = () => Promise<Rejection | undefined>

@@ -123,5 +123,3 @@ export function withUnknownVariableRetry<R extends Rejection>(
     return rejection
   }
 }
-
-export { errorRefersTo, type Rejection } from './match-error.ts' // MOVED

@@ -6,7 +6,7 @@
 import { type ObjectCollection, objectKey, type Problem, refOf, type Secret } from '@kubewire/kube-model'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
-import { readTlsSecret } from '../../read/translate/tls.ts'
+import { readTlsSecret } from '../../read/translate/certificate-store.ts'
 
 /**
  * Wraps the Secrets so that `get` substitutes the last good pair for an unusable one, and reports a warning. A Secret

@@ -13,8 +13,9 @@ import {
   refOf,
   type WithProblems,
 } from '@kubewire/kube-model'
-import { findSettingDefinition, nginxRejectedMarker, parseSetting, parseSettings } from '../../read/config-map/parse.ts'
+import { findSettingDefinition, parseSetting, parseSettings } from '../../read/config-map/parse.ts'
 import { accessRestrictionPattern } from '../../read/config-map/security.ts'
+import { nginxRejectedMarker } from '../../read/config-map/setting-problems.ts'
 
 /** The `data` of a ConfigMap. */
 export interface SettingTexts {
@@ -120,6 +121,3 @@ function mapSettings(
     },
   }
 }
-
-export { affectsClientAccess, buildSettingsTestIngress } from './settings-search.ts' // MOVED
-export { isExpendableSetting, sortKeysByDependency } from './settings-search.ts' // MOVED

@@ -11,7 +11,7 @@
 //
 // A session's *owner* is the Ingress or route that accepted it. Its *origin* is the owner together with its Services.
 
-import { parseGatewayBackendName } from '../../read/model/gateway.ts'
+import { parseGatewayBackendName } from '../../read/model/gateway-keys.ts'
 import { parseOwnerAndServices, type RequestSession, type Session } from '../../read/model/session.ts'
 import { normalizeTarget } from '../../simulate/request.ts'
 

@@ -2,12 +2,8 @@
 // ranges and authentication that Ingresses and Gateway API routes share.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import {
-  type AccessRequirements,
-  type AddressListName,
-  addressListToken,
-  evaluateAddressLists,
-} from '../../read/annotations/access-requirements.ts'
+import { type AccessRequirements, addressListToken } from '../../read/annotations/access-requirements.ts'
+import { type AddressListName, evaluateAddressLists } from '../../read/annotations/address-lists.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
 
 /**

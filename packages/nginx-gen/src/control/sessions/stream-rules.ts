@@ -7,7 +7,7 @@
 
 import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
-import { evaluateAddressLists, unmapIpv4Address } from '../../read/annotations/access-requirements.ts'
+import { evaluateAddressLists, unmapIpv4Address } from '../../read/annotations/address-lists.ts'
 import { serviceRefOf } from '../../read/model/location.ts'
 import type { StreamSession } from '../../read/model/session.ts'
 import { isConnectedToService, type MatchingRule, noMatchSentinel } from './candidate.ts'

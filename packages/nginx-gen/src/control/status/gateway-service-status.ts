@@ -7,8 +7,9 @@ import type { Fault, GatewaySnapshot, ResolvedGateway } from '@kubewire/kube-mod
 import { resourceLimits } from '../../read/flags/budgets.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
-import { listenersBySocket } from '../../read/translate/gateway-ports.ts'
-import { exposedPorts, gatewayServiceName, isGatewayService } from '../gateway/services.ts'
+import { listenersBySocket } from '../../read/translate/gateway-sockets.ts'
+import { gatewayServiceName, isGatewayService } from '../gateway/service-identity.ts'
+import { exposedPorts } from '../gateway/services.ts'
 
 export function ownServiceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service | undefined {
   return snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)

@@ -7,7 +7,7 @@
 // the configuration that nginx has loaded.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { routerPortKey } from '../../read/model/gateway.ts'
+import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { RouteAttachment } from '../access/route-changes.ts'

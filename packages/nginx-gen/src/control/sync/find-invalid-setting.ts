@@ -6,14 +6,10 @@
 
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { type ConfigCheck, confirmSuspects } from '../quarantine/confirm-suspects.ts'
-import type { Rejection } from '../quarantine/isolate.ts'
-import {
-  affectsClientAccess,
-  isExpendableSetting,
-  type SettingTexts,
-  sortKeysByDependency,
-} from '../quarantine/rejected-settings.ts'
+import type { Rejection } from '../quarantine/match-error.ts'
+import type { SettingTexts } from '../quarantine/rejected-settings.ts'
 import { findGuilty } from '../quarantine/search.ts'
+import { affectsClientAccess, isExpendableSetting, sortKeysByDependency } from '../quarantine/settings-search.ts'
 import type { RetestableEntry } from './retries.ts'
 
 /** The inputs of one search. */

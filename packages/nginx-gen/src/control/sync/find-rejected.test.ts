@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { nginxRejectedMarker } from '../../read/config-map/parse.ts'
+import { nginxRejectedMarker } from '../../read/config-map/setting-problems.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { acceptPipelineOutput } from '../../testing/sync-checks.ts'

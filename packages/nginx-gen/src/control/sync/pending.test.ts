@@ -11,7 +11,8 @@ import {
   simpleIngress,
   withBaseObjects,
 } from '../../testing/sync-objects.ts'
-import { captureCheckpoint, changedCertificates, preparePreReloadChange, reasonsToReload } from './pending.ts'
+import { captureCheckpoint } from './checkpoint.ts'
+import { changedCertificates, preparePreReloadChange, reasonsToReload } from './pending.ts'
 
 const timeout = (name, seconds, options = {}) =>
   simpleIngress(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)

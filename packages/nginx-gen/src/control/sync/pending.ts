@@ -13,12 +13,8 @@
 // - Another capital first: other Gateway API data, such as the listener `Lhttp *.example`.
 
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
-import {
-  type DataChange,
-  type ReloadCause,
-  reloadCauses,
-  settingsClassNamesIn,
-} from '../../generate/shared-memory/changes.ts'
+import { type DataChange, settingsClassNamesIn } from '../../generate/shared-memory/changes.ts'
+import { type ReloadCause, reloadCauses } from '../../generate/shared-memory/reload-causes.ts'
 import { backendLabel } from '../../read/model/backend.ts'
 import { defaultCertificateId } from '../../read/model/tls.ts'
 import type { PipelineTable } from '../graph/graph.ts'
@@ -163,5 +159,3 @@ export function changedCertificates({ outputs, settings }: Pipeline): AcceptedCh
     return certificate === undefined ? [] : [[hostnameOf(key), certificate]]
   })
 }
-
-export { captureCheckpoint } from './checkpoint.ts' // MOVED

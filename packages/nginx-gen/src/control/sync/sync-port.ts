@@ -7,9 +7,10 @@
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
-import type { DataChange, ReloadCause } from '../../generate/shared-memory/changes.ts'
+import type { DataChange } from '../../generate/shared-memory/changes.ts'
+import type { ReloadCause } from '../../generate/shared-memory/reload-causes.ts'
 import type { Certificate, NamedFile } from '../../read/model/tls.ts'
-import type { Rejection } from '../quarantine/isolate.ts'
+import type { Rejection } from '../quarantine/match-error.ts'
 import type { QuarantineEntry } from '../quarantine/quarantine.ts'
 import type { PatternCompiler } from '../quarantine/state-options.ts'
 

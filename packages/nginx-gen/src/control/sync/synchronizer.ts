@@ -15,7 +15,7 @@
 // of them nginx applies, so that `#accessGuard` knows which are still waiting for a reload.
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
-import type { ReloadCause } from '../../generate/shared-memory/changes.ts'
+import type { ReloadCause } from '../../generate/shared-memory/reload-causes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { AccessGuard } from './access-guard.ts'

@@ -4,13 +4,8 @@
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
 import { renderErrorPageOptOut, renderGlobalErrorPages } from '../../read/annotations/error-pages.ts'
-import {
-  configuredSharedDictSizes,
-  luaListBackendsHandler,
-  luaLogHook,
-  renderLuaControlServer,
-  renderLuaHttpSetup,
-} from '../../read/annotations/lua-directives.ts'
+import { luaListBackendsHandler, luaLogHook, renderLuaControlServer } from '../../read/annotations/lua-directives.ts'
+import { configuredSharedDictSizes, renderLuaHttpSetup } from '../../read/annotations/lua-setup.ts'
 import { renderGlobalModsecurity, renderModsecurityOptOut } from '../../read/annotations/modsecurity.ts'
 import { declareTraceVariables } from '../../read/annotations/tracing.ts'
 import { renderCompression } from '../../read/config-map/compression.ts'

@@ -24,17 +24,15 @@ import { luaCountsConnections } from '../../read/annotations/rate-limit.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
 import { hasLua, tracksOpenSessions } from '../../read/flags/form.ts'
+import { type Family, featureOf, type RenderContext } from '../../read/model/annotation.ts'
+import { backendLabel } from '../../read/model/backend.ts'
+import type { FeatureValues, Location } from '../../read/model/location.ts'
 import {
-  type Family,
-  featureOf,
   type HostRedirect,
   type LocationSection,
   locationSections,
   type PlacedOutput,
-  type RenderContext,
-} from '../../read/model/annotation.ts'
-import { backendLabel } from '../../read/model/backend.ts'
-import type { FeatureValues, Location } from '../../read/model/location.ts'
+} from '../../read/model/placed-output.ts'
 import type { Server } from '../../read/model/server.ts'
 import { withoutInherited } from './inherit.ts'
 import { settingsKeyOf } from './location-settings-key.ts'

@@ -236,5 +236,3 @@ function renderInternalHeader(settings: Model['settings']): readonly ConfigNode[
     directive('more_set_input_headers', list('', literal(internal), ': ', '$forwarded_for_proxy_protocol')),
   ]
 }
-
-export { renderPeerTrust, renderSenderTrust } from './proxy-trust.ts' // MOVED

@@ -18,17 +18,17 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   type AccessRequirements,
-  type AddressListName,
   addressListToken,
   certificateSubjectToken,
-  parseRanges,
   readAccessRequirements,
 } from '../../read/annotations/access-requirements.ts'
+import { type AddressListName, parseRanges } from '../../read/annotations/address-lists.ts'
 import { snippetsHaveDirective } from '../../read/annotations/as-data.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
 import { tracksOpenSessions } from '../../read/flags/form.ts'
-import { at, featureOf, inHttp, type PlacedOutput, type RenderContext } from '../../read/model/annotation.ts'
+import { featureOf, type RenderContext } from '../../read/model/annotation.ts'
 import type { Model } from '../../read/model/model.ts'
+import { at, inHttp, type PlacedOutput } from '../../read/model/placed-output.ts'
 import { requestSessionFields } from '../../read/model/session.ts'
 
 /**
@@ -166,5 +166,3 @@ function renderAuthMethodByAddress(
   const entries = [...byRange].map(([range, text]) => directive(range, literal(text)))
   return block('geo', ['$remote_addr', variable], [directive('default', literal(authMethod)), ...entries])
 }
-
-export { recordsPassthroughSessions } from './passthrough-sessions.ts' // MOVED

@@ -4,7 +4,7 @@
 
 import { type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
 import { definedVariables, snippetDirectives } from '../../language/syntax/snippet.ts'
-import { renderEscapedRequestUri } from '../../read/annotations/external-auth-render.ts'
+import { renderEscapedRequestUri } from '../../read/annotations/external-auth-signin.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 

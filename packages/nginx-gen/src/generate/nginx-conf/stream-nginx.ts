@@ -7,7 +7,7 @@
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
-import { renderLuaStreamSessionWatch } from '../../read/annotations/lua-directives.ts'
+import { renderLuaStreamSessionWatch } from '../../read/annotations/lua-setup.ts'
 import { tracksOpenSessions } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
 import { streamWorkerConnectionsOf } from './connections.ts'

@@ -33,12 +33,8 @@ import type { RenderedServer, RenderModel } from '../nginx-conf/render-model.ts'
 import { withLocationRealIp } from '../nginx-conf/second-try.ts'
 import { planHosts } from './choose-routed-hosts.ts'
 import { renderSharedRouter, withHeaderDefaultsRestored } from './gateway-headers.ts'
-import {
-  hasCatchAllIngress,
-  renderGatewayHttp,
-  renderListedNamesServer,
-  renderSharedServers,
-} from './gateway-servers.ts'
+import { renderGatewayHttp } from './gateway-http.ts'
+import { hasCatchAllIngress, renderListedNamesServer, renderSharedServers } from './gateway-servers.ts'
 import { isGatewaySettingsClass } from './gateway-settings-class.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
 import { createNeedsListing, namesOfHosts, namesWithoutServer, selectListedNames } from './listed-names.ts'
@@ -47,7 +43,8 @@ import { placeholderServerName, renderRouterParts, renderRouterServer } from './
 import { buildRoutingTable, type RoutingContext } from './routing.ts'
 import { servingNameMap, withServingName } from './serving-name.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { challengesOf, withChallengeLocations } from './solver-routes.ts'
+import { withChallengeLocations } from './solver-locations.ts'
+import { challengesOf } from './solver-routes.ts'
 import type { RouteTable } from './table.ts'
 
 /**

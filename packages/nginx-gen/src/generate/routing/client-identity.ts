@@ -2,7 +2,7 @@
 // stored with the route in nginx's shared memory, and lua/kubewire/request_headers.lua writes them into the request.
 // Backends, mirrors and authentication services therefore all get the same values.
 
-import { isSetExplicitly, passCertificateKey } from '../../read/model/gateway.ts'
+import { isSetExplicitly, passCertificateKey } from '../../read/model/gateway-keys.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 
 /**

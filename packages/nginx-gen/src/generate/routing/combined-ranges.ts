@@ -4,10 +4,10 @@
 // `isSetExplicitly` tests whether the Gateway or route names an annotation itself.
 
 import type { Cidr } from '@kubewire/kube-model'
-import { parseRanges } from '../../read/annotations/access-requirements.ts'
+import { parseRanges } from '../../read/annotations/address-lists.ts'
 import { type SourceRanges, sourceRanges } from '../../read/annotations/source-ranges.ts'
 import { featureOf } from '../../read/model/annotation.ts'
-import { isSetExplicitly } from '../../read/model/gateway.ts'
+import { isSetExplicitly } from '../../read/model/gateway-keys.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import { accessKeys, allowKeys } from './access-rule-conflicts.ts'
 

@@ -8,12 +8,8 @@
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import {
-  type ClientAddressSource,
-  ingressAddressSource,
-  renderPeerTrust,
-  renderSenderTrust,
-} from '../nginx-conf/real-ip.ts'
+import { renderPeerTrust, renderSenderTrust } from '../nginx-conf/proxy-trust.ts'
+import { type ClientAddressSource, ingressAddressSource } from '../nginx-conf/real-ip.ts'
 
 /**
  * Renders the `map` blocks for the ports that Gateways share with Ingresses. The router reads their variables only

@@ -13,9 +13,6 @@ import type { IdentityHeaders } from './client-identity.ts'
 import type { IndexedRoute, PathIndex } from './path-index.ts'
 import type { RouteEntry } from './route.ts'
 
-export { parseRulesEntry } from './gateway-entry-json.ts' // MOVED
-export { challengeSocket, listenerKey, partCount, partKey, rulesKey } from './gateway-keys.ts' // MOVED
-
 /**
  * The rules for the route hostname `name`. `routes` lists the matches of all rules, and `exact`, `prefix` and
  * `patterns` map a path to an index in that list.

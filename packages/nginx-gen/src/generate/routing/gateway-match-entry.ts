@@ -5,7 +5,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedMatch, ValueMatch } from '@kubewire/kube-model/gateway'
-import { anchorRegex } from '../../read/model/gateway.ts'
+import { anchorRegex } from '../../read/model/gateway-values.ts'
 import { undefinedIfEmpty } from './gateway-action.ts'
 import type { MatchEntry, ValueEntry } from './gateway-entry.ts'
 import type { StoredMatch } from './gateway-entry-json.ts'

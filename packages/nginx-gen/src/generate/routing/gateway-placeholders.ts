@@ -7,7 +7,8 @@
 
 import { anyHostname, type ResolvedListener, type ResolvedRoute, servedHostnames } from '@kubewire/kube-model/gateway'
 import { listenersIncludingWaiting } from '@kubewire/kube-model/internal/gateway'
-import { type GatewayModel, routerPortKey } from '../../read/model/gateway.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
+import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import { listenerKey, rejectedHostKey } from './gateway-keys.ts'
 
 /** Adds all placeholders to `entries`, which must already have the entries of the listeners that serve requests. */

@@ -16,9 +16,6 @@ import type { GatewayOptions } from '../../read/flags/gateway-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
 
-export { findIngressHost, hasIngressHost, type IngressHost, indexIngressHosts } from './ingress-hosts.ts' // MOVED
-export { withAccessConflicts, withAllShadowedConditions, withShadowedCondition } from './route-conflicts.ts' // MOVED
-
 /**
  * Returns the failed conditions of the Gateway API objects in `model`, the translated cluster. If the controller's
  * ConfigMap or flags prevent Gateways from being served, each Gateway also gets `Programmed: False`.

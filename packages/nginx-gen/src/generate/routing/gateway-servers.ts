@@ -19,8 +19,6 @@ import { sharedAddressListeners } from './listed-names.ts'
 import { placeholderServerName, renderRouterParts, renderRouterServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
 
-export { renderGatewayHttp } from './gateway-http.ts' // MOVED
-
 /** Reports whether an Ingress without a host uses the default server. */
 export function hasCatchAllIngress({ servers }: Model): boolean {
   const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? emptyCatchAllServer

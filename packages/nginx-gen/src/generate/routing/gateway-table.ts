@@ -15,7 +15,8 @@ import {
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
-import { type GatewayModel, routerPortKey } from '../../read/model/gateway.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
+import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { printEntry, splitEntryIntoParts } from './gateway-entry-parts.ts'
@@ -24,9 +25,6 @@ import { addPlaceholderEntries, printListener } from './gateway-placeholders.ts'
 import { renderCommonSettingsClasses, renderRoute } from './gateway-rules.ts'
 import type { TargetSplitter } from './gateway-settings-class.ts'
 import type { SettingsClass } from './settings-class.ts'
-
-export { type EntrySource, printEntry, type RouteMatches, splitEntryIntoParts } from './gateway-entry-parts.ts' // MOVED
-export { invalidSharedListeners, rejectedHostEntries } from './gateway-placeholders.ts' // MOVED
 
 /** The Gateway API entries of a routing table, with the settings classes that they use. */
 export interface GatewayTable {

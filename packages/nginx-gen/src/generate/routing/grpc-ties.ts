@@ -8,10 +8,9 @@
 import { groupBy, type ObjectRef } from '@kubewire/kube-model'
 import { compareMatches, type ResolvedMatch, type ResolvedRoute, type ResolvedRule } from '@kubewire/kube-model/gateway'
 import { filterMayRestrictAccess } from '@kubewire/kube-model/internal/gateway'
-import { extensionRefKey, type GatewayModel, isSetExplicitly } from '../../read/model/gateway.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
+import { extensionRefKey, isSetExplicitly } from '../../read/model/gateway-keys.ts'
 import { gatewayAccessAnnotations } from '../../read/translate/gateway-extensions.ts'
-
-export { competingMatchesOf, withLostTies } from './grpc-tie-status.ts' // MOVED
 
 /** A match, with the properties of its route that decide a tie. */
 export interface CompetingMatch {

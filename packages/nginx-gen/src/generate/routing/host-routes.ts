@@ -5,7 +5,7 @@
 // class is a named nginx location with its directives, which all routes with the same directives share.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
-import type { HostRedirect } from '../../read/model/annotation.ts'
+import type { HostRedirect } from '../../read/model/placed-output.ts'
 import type { Server, WwwRedirect } from '../../read/model/server.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import { type IndexedPath, indexPaths } from './path-index.ts'

@@ -22,8 +22,6 @@ import type { Model, RoutingTableHost } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import { invalidSharedListeners } from './gateway-placeholders.ts'
 
-export { namesUnderWildcardAliases } from './alias-certificates.ts' // MOVED
-
 /** Returns the hosts and aliases of the servers, and the hosts that `from-to-www-redirect` redirects. */
 export function namesOfHosts(
   servers: readonly Server[],

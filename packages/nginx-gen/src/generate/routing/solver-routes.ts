@@ -10,8 +10,6 @@ import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { AcmeChallenge, GatewayModel } from '../../read/model/gateway.ts'
 import { findIngressHost, type IngressHosts } from './ingress-hosts.ts'
 
-export { withChallengeLocations } from './solver-locations.ts' // MOVED
-
 /** The information needed to decide whether a solver route may answer for a host. */
 export interface SolverContext {
   readonly ingressHosts: IngressHosts

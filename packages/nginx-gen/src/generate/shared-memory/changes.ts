@@ -7,8 +7,6 @@
 import type { Model } from '../../read/model/model.ts'
 import type { DynamicData } from './backends.ts'
 
-export { type ReloadCause, reloadCauses, reloadReasons } from './reload-causes.ts' // MOVED
-
 /** A complete state of nginx. */
 export interface NginxState {
   /** The hosts, paths and settings that were read from the cluster. */

@@ -3,7 +3,7 @@
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { bytesOf } from '../../language/values/values.ts'
-import { configuredSharedDictSizes } from '../../read/annotations/lua-directives.ts'
+import { configuredSharedDictSizes } from '../../read/annotations/lua-setup.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { DynamicData } from './backends.ts'
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { pem } from '../../testing/pem.ts'
-import { coversHost, keyMatches, readCertificate } from './certificate.ts'
+import { coversHost, readCertificate } from './certificate.ts'
+import { keyMatches } from './embedded-key.ts'
 
 describe('a certificate', () => {
   const facts = readCertificate(pem.certificate)

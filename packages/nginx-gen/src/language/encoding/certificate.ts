@@ -5,8 +5,6 @@
 import { decodeBase64Bytes } from './base64.ts'
 import { childrenOf, type DerElement, readElements, readOid, readText, readTime } from './der.ts'
 
-export { keyMatches } from './embedded-key.ts' // MOVED
-
 /** The fields that `readCertificate` extracts from a certificate. No signature has been checked. */
 export interface CertificateFacts {
   readonly commonName: string | undefined

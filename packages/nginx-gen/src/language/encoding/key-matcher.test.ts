@@ -1,7 +1,7 @@
 import * as crypto from 'node:crypto'
 import { expect, it } from 'vitest'
 import { pem } from '../../testing/pem.ts'
-import { keyMatches } from './certificate.ts'
+import { keyMatches } from './embedded-key.ts'
 import { createKeyMatcher } from './key-matcher.ts'
 
 it.each([

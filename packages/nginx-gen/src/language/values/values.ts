@@ -12,8 +12,6 @@ import { lexStatement } from '../syntax/lex.ts'
 import { isValidPcre } from './compiles.ts'
 import { controlCharacters, type ValueParser } from './value-parser.ts'
 
-export { controlCharacters, parseValue, type ValueParser } from './value-parser.ts' // MOVED
-
 /** nginx rejects an argument that exceeds its 4 KiB buffer, so values are limited to well below that. */
 const maxValueLength = 3000
 

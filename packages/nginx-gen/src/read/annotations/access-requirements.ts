@@ -17,8 +17,6 @@ import { externalAuth } from './external-auth.ts'
 import { snippets } from './snippets.ts'
 import { sourceRanges } from './source-ranges.ts'
 
-export { type AddressListName, evaluateAddressLists, parseRanges, unmapIpv4Address } from './address-lists.ts' // MOVED
-
 /** A kind of authentication. The kind stays the same when only the password file or the auth URL changes. */
 export type AuthKind = 'basic' | 'external'
 

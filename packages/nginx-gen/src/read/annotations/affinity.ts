@@ -2,7 +2,8 @@
 // registry.ts lists this family (group of related annotations).
 // Source: ingress-nginx 1.15 annotations/sessionaffinity.
 
-import { anyLine, basicChars, flag, oneOf, url, type ValueParser } from '../../language/values/values.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { anyLine, basicChars, flag, oneOf, url } from '../../language/values/values.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { CookieAffinity } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'

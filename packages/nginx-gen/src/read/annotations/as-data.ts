@@ -6,7 +6,8 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, type ConfigNode, interpolated, list, literal } from '../../language/syntax/node.ts'
 import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
 import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
-import { featureOf, markPerRoute, type RenderContext } from '../model/annotation.ts'
+import { featureOf, type RenderContext } from '../model/annotation.ts'
+import { markPerRoute } from '../model/placed-output.ts'
 import { snippets } from './snippets.ts'
 
 /**

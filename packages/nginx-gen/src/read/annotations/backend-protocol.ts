@@ -6,9 +6,10 @@
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { hostWithVariables, nginxArgument, oneOf, validatedText } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
-import { at, defineAnnotation, markPerRoute, type PlacedOutput, requestHeader } from '../model/annotation.ts'
+import { defineAnnotation } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, markPerRoute, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
 import { fastcgiIndex, fastcgiParamsConfigMap, readFastcgiParams, renderFastcgi } from './fastcgi.ts'
 import { requireKnownVariables } from './variables.ts'
 

@@ -7,15 +7,9 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { directive, literal, word } from '../../language/syntax/node.ts'
 import { basicCharsWithSpace, objectName, oneOf } from '../../language/values/values.ts'
 import { resourceLimits } from '../flags/budgets.ts'
-import {
-  at,
-  defineAnnotation,
-  markPerRoute,
-  parseObjectReference,
-  type ResolveContext,
-  requestHeader,
-} from '../model/annotation.ts'
+import { defineAnnotation, parseObjectReference, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, markPerRoute, requestHeader } from '../model/placed-output.ts'
 import { isHashTooCostly } from './password-cost.ts'
 import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 

@@ -21,9 +21,9 @@ import {
   defineAnnotation,
   parseObjectReference,
   type ResolveContext,
-  requestHeader,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { requestHeader } from '../model/placed-output.ts'
 import type { ClientAuth } from '../model/server.ts'
 import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 import { requireKnownVariables } from './variables.ts'

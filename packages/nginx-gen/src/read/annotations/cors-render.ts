@@ -16,8 +16,9 @@ import {
   literal,
   type TextArgument,
 } from '../../language/syntax/node.ts'
-import { featureOf, markPerRoute, type RenderContext } from '../model/annotation.ts'
+import { featureOf, type RenderContext } from '../model/annotation.ts'
 import { buildCorsHeaders, originsRegex } from '../model/cors-policy.ts'
+import { markPerRoute } from '../model/placed-output.ts'
 import { snippets } from './snippets.ts'
 import { findUnknownVariable } from './variables.ts'
 

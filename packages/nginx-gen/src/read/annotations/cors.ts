@@ -4,15 +4,9 @@
 
 import { quoteFound } from '@kubewire/kube-model'
 import { anyLine, flag, integer, listOf, splitList, validatedText } from '../../language/values/values.ts'
-import {
-  type AnnotationReader,
-  at,
-  defineAnnotation,
-  inHttp,
-  type PlacedOutput,
-  type ResolveContext,
-} from '../model/annotation.ts'
+import { type AnnotationReader, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, inHttp, type PlacedOutput } from '../model/placed-output.ts'
 import { type Cors, originsPattern, renderCors, renderCorsVariables } from './cors-render.ts'
 
 const defaultMethods = 'GET, PUT, POST, DELETE, PATCH, OPTIONS'

@@ -4,8 +4,9 @@
 
 import { directive, list, literal } from '../../language/syntax/node.ts'
 import { basicChars, isHeaderName, isNamespacedName } from '../../language/values/values.ts'
-import { at, defineAnnotation, parseObjectReference } from '../model/annotation.ts'
+import { defineAnnotation, parseObjectReference } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 import { missingObjectError } from './reference-errors.ts'
 
 // The fields of an annotation's definition (read/model/annotation.ts has all of them):

@@ -3,10 +3,12 @@
 // error codes. A later step, "translation" (read/translate/default-backend.ts), resolves that Service to a backend.
 
 import { directive, literal, word } from '../../language/syntax/node.ts'
-import { flag, textMatching, type ValueParser } from '../../language/values/values.ts'
-import { at, defineAnnotation, inServer, markPerRoute, type PlacedOutput, requestHeader } from '../model/annotation.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { flag, textMatching } from '../../language/values/values.ts'
+import { defineAnnotation } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, inServer, markPerRoute, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
 import { errorLocationName, renderErrorLocation } from './error-pages.ts'
 
 /** The name prefix of backends that substitute for a backend without endpoints. */

@@ -24,15 +24,8 @@ import {
 } from '../../language/syntax/node.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
 import { parseFixedHostPort, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
-import {
-  at,
-  featureOf,
-  inHttp,
-  inServer,
-  type PlacedOutput,
-  type RenderContext,
-  requestHeader,
-} from '../model/annotation.ts'
+import { featureOf, type RenderContext } from '../model/annotation.ts'
+import { at, inHttp, inServer, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
 import { hashWithoutRouteValues, perRoutePrefix } from './as-data.ts'
 import {
   type AuthKeepalive,
@@ -44,8 +37,6 @@ import { renderEscapedRequestUri, renderSignin, signinUrl } from './external-aut
 import { renderModsecurityOptOut } from './modsecurity.ts'
 import { proxy } from './proxy.ts'
 import { renderRequestBodySizes, renderResponseBuffers } from './proxy-render.ts'
-
-export { renderEscapedRequestUri } from './external-auth-signin.ts' // MOVED
 
 /** The settings of an auth subrequest, from the `auth-*` annotations or the ConfigMap's `global-auth-*` keys. */
 export interface ExternalAuth {

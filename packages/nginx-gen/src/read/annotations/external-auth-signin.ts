@@ -8,7 +8,8 @@
 
 import { type Argument, block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { hasLua } from '../flags/form.ts'
-import { at, featureOf, inServer, type PlacedOutput, type RenderContext } from '../model/annotation.ts'
+import { featureOf, type RenderContext } from '../model/annotation.ts'
+import { at, inServer, type PlacedOutput } from '../model/placed-output.ts'
 import { hashWithoutRouteValues } from './as-data.ts'
 import { cors } from './cors.ts'
 import { renderCors } from './cors-render.ts'

@@ -2,9 +2,10 @@
 
 import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'
-import { at, defineAnnotation } from '../model/annotation.ts'
+import { defineAnnotation } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 
 /** Whether a location writes the access log, and whether it logs rewrites. */
 export interface Logs {

@@ -8,8 +8,6 @@ import { block, type ConfigNode, directive, list, literal, lua } from '../../lan
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { hasLua } from '../flags/form.ts'
 
-export { configuredSharedDictSizes, defaultSharedDicts, type LuaOptions, renderLuaHttpSetup, renderLuaStreamSessionWatch } from './lua-setup.ts' // MOVED
-
 /** Renders the Lua balancer of the upstream that all locations share. It must precede the keepalive directives. */
 export function renderLuaBalancer(): readonly ConfigNode[] {
   return [

@@ -19,8 +19,9 @@ import { flag, snippet, textWithVariables } from '../../language/values/values.t
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { missingModuleMessages } from '../flags/optional-modules.ts'
-import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
+import { defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 import { requireKnownVariables } from './variables.ts'
 
 /** The ModSecurity settings of a location. */

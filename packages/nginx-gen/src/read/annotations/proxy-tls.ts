@@ -4,7 +4,8 @@
 // Source: ingress-nginx 1.15 annotations/proxyssl.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { isCompleteBundle, keyMatches } from '../../language/encoding/certificate.ts'
+import { isCompleteBundle } from '../../language/encoding/certificate.ts'
+import { keyMatches } from '../../language/encoding/embedded-key.ts'
 import { type ConfigNode, type Directive, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   basicChars,
@@ -16,12 +17,12 @@ import {
 } from '../../language/values/values.ts'
 import {
   type AnnotationFault,
-  at,
   defineAnnotation,
   parseObjectReference,
   type ResolveContext,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 import type { ProxyTls } from '../model/server.ts'
 import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 import { requireKnownVariables } from './variables.ts'

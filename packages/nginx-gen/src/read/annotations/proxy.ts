@@ -7,6 +7,7 @@
 // Source: ingress-nginx 1.15 annotations/proxy, annotations/clientbodybuffersize.
 
 import { deepEqual } from '@kubewire/kube-model'
+import type { ValueParser } from '../../language/values/value-parser.ts'
 import {
   argumentPair,
   bodySize as bodySizeValue,
@@ -18,20 +19,19 @@ import {
   onOff,
   textMatching,
   url,
-  type ValueParser,
   validatedText,
 } from '../../language/values/values.ts'
 import type { RiskLevel } from '../config-map/security.ts'
 import { hasLua } from '../flags/form.ts'
 import {
   type Annotation,
-  at,
   defineAnnotation,
   featureOf,
   type RenderContext,
   type ResolveContext,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { canUseRouteData } from './as-data.ts'
 import { backendProtocolFamily } from './backend-protocol.ts'

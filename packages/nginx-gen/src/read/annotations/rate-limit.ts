@@ -13,16 +13,9 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, interpolated, list, literal, word } from '../../language/syntax/node.ts'
 import { cidrList, integer } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
-import {
-  at,
-  defineAnnotation,
-  featureOf,
-  inHttp,
-  markPerRoute,
-  type PlacedOutput,
-  type RenderContext,
-} from '../model/annotation.ts'
+import { defineAnnotation, featureOf, type RenderContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, inHttp, markPerRoute, type PlacedOutput } from '../model/placed-output.ts'
 import { snippetsHaveDirective } from './as-data.ts'
 
 /** The limits of an Ingress. 0 means no limit. */

@@ -4,9 +4,11 @@
 // Source: ingress-nginx 1.15 annotations/redirect.
 
 import { directive, interpolated } from '../../language/syntax/node.ts'
-import { flag, integer, nginxArgument, url, type ValueParser } from '../../language/values/values.ts'
-import { at, defineAnnotation, markPerRoute, type PlacedOutput } from '../model/annotation.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { flag, integer, nginxArgument, url } from '../../language/values/values.ts'
+import { defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, markPerRoute, type PlacedOutput } from '../model/placed-output.ts'
 import { requireKnownVariables } from './variables.ts'
 
 /** The redirect that a location returns for every request. `target` is `undefined` if there is none. */

@@ -6,17 +6,16 @@ import { quoteFound } from '@kubewire/kube-model'
 import { directive, interpolated, regex } from '../../language/syntax/node.ts'
 import { isValidPcre } from '../../language/values/compiles.ts'
 import { flag, pathWithCaptures, textMatching } from '../../language/values/values.ts'
+import { defineAnnotation, type ResolveContext } from '../model/annotation.ts'
+import type { BuiltInFamily } from '../model/built-in-family.ts'
 import {
   at,
-  defineAnnotation,
   hostRedirect,
   markMatchedByRouter,
   markPerRoute,
   type PlacedOutput,
-  type ResolveContext,
   requestHeader,
-} from '../model/annotation.ts'
-import type { BuiltInFamily } from '../model/built-in-family.ts'
+} from '../model/placed-output.ts'
 import { withGeneratedGroupNames } from './captures.ts'
 import { requireKnownVariables } from './variables.ts'
 

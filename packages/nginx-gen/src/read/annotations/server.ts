@@ -9,8 +9,9 @@ import { flag, listOf, serverName, textMatching } from '../../language/values/va
 import { textOrRegex } from '../config-map/values.ts'
 import { resourceLimits } from '../flags/budgets.ts'
 import { hasHttp2Directive } from '../flags/nginx-version.ts'
-import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
+import { defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 
 /** The settings that one Ingress requests for its hosts. */
 export interface ServerAnnotations {

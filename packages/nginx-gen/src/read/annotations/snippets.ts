@@ -4,8 +4,9 @@
 
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
 import { snippet } from '../../language/values/values.ts'
-import { type Annotation, at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
+import { type Annotation, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 import { snippetDifference, whySnippetRejected } from './snippet-check.ts'
 
 /** The accepted snippets of an Ingress, by nginx context. */

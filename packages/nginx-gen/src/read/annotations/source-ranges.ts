@@ -5,8 +5,9 @@
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidrList, oneOf } from '../../language/values/values.ts'
-import { at, defineAnnotation, type PlacedOutput, type RenderContext } from '../model/annotation.ts'
+import { defineAnnotation, type RenderContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, type PlacedOutput } from '../model/placed-output.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { canUseRouteData } from './as-data.ts'
 

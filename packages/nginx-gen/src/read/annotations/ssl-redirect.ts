@@ -6,8 +6,9 @@ import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { hasLua } from '../flags/form.ts'
-import { at, defineAnnotation } from '../model/annotation.ts'
+import { defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at } from '../model/placed-output.ts'
 
 /** When and how a location redirects to HTTPS. */
 export interface SslRedirect {

@@ -5,8 +5,9 @@ import { block, type ConfigNode, directive, interpolated, literal } from '../../
 import { flag, textMatching } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { hasLua } from '../flags/form.ts'
-import { at, defineAnnotation, inServer } from '../model/annotation.ts'
+import { defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
+import { at, inServer } from '../model/placed-output.ts'
 
 // The fields of an annotation's definition (read/model/annotation.ts has all of them):
 // - `invalid`: the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.

@@ -10,8 +10,15 @@ import {
   textWithVariables,
   urlWithVariables,
 } from '../../language/values/values.ts'
-import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
-import { anyText, defineSetting, multilineText, protective } from './values.ts'
+import {
+  accessNeutral,
+  defineSetting,
+  notSimulatedByDiff,
+  protective,
+  type SettingTable,
+  simulatedByDiff,
+} from './define.ts'
+import { anyText, multilineText } from './values.ts'
 
 /** The parsed value of each key. */
 export interface AuthSettings {

@@ -4,8 +4,8 @@
 import { type Directive, directive, literal } from '../../language/syntax/node.ts'
 import { flag, integerFrom } from '../../language/values/values.ts'
 import type { InstalledModules } from '../flags/optional-modules.ts'
-import { accessNeutral, type SettingTable } from './define.ts'
-import { defineModuleSetting, defineSetting, regexOrEmpty, spaceSeparated } from './values.ts'
+import { accessNeutral, defineModuleSetting, defineSetting, type SettingTable } from './define.ts'
+import { regexOrEmpty, spaceSeparated } from './values.ts'
 
 export interface CompressionSettings {
   readonly 'use-gzip': boolean

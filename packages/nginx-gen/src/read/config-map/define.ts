@@ -5,7 +5,8 @@
 // find changes in access: which clients are admitted, with which credentials, and to which backend.
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
-import { flag, integerFrom, listOf, splitList, type ValueParser } from '../../language/values/values.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { flag, integerFrom, listOf, splitList } from '../../language/values/values.ts'
 import type { OptionalModule } from '../flags/optional-modules.ts'
 import type { AccessEffect } from './access-effect.ts'
 

@@ -3,18 +3,18 @@
 
 import { coreRulesDifference } from '../../language/values/core-rules.ts'
 import { readAsSingleQuoted } from '../../language/values/modsecurity-rules.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { cidrList, flag, integer, integerFrom, nginxTime, oneOf, textMatching } from '../../language/values/values.ts'
 import {
-  cidrList,
-  flag,
-  integer,
-  integerFrom,
-  nginxTime,
-  oneOf,
-  textMatching,
-  type ValueParser,
-} from '../../language/values/values.ts'
-import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
-import { anyText, defineModuleSetting, defineSetting, multilineText, protective } from './values.ts'
+  accessNeutral,
+  defineModuleSetting,
+  defineSetting,
+  notSimulatedByDiff,
+  protective,
+  type SettingTable,
+  simulatedByDiff,
+} from './define.ts'
+import { anyText, multilineText } from './values.ts'
 
 export interface ExtraSettings {
   readonly 'proxy-stream-timeout': string

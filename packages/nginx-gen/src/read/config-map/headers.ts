@@ -3,16 +3,17 @@
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidr, flag, nginxTime } from '../../language/values/values.ts'
-import { accessNeutral, notSimulatedByDiff, type SettingTable } from './define.ts'
 import {
+  accessNeutral,
   allowListSetting,
   defineSetting,
   flagDirectiveSetting,
-  headerName,
   lenientListSetting,
-  namespacedName,
+  notSimulatedByDiff,
   protective,
-} from './values.ts'
+  type SettingTable,
+} from './define.ts'
+import { headerName, namespacedName } from './values.ts'
 
 export interface HeaderSettings {
   readonly 'add-headers': string

@@ -1,8 +1,8 @@
 // Defines the keys of the ingress controller's ConfigMap for the access log, the error log and syslog.
 
 import { cidrList, flag, integerFrom, oneOf, textMatching } from '../../language/values/values.ts'
-import { accessNeutral, type SettingTable } from './define.ts'
-import { commaSeparatedList, defineSetting, logFormat } from './values.ts'
+import { accessNeutral, defineSetting, type SettingTable } from './define.ts'
+import { commaSeparatedList, logFormat } from './values.ts'
 
 export interface LoggingSettings {
   readonly 'disable-access-log': boolean

@@ -5,7 +5,8 @@
 
 import { type ObjectRef, type Problem, sortedEntries, type WithProblems, withProblems } from '@kubewire/kube-model'
 import { enablesBlockingMode } from '../../language/values/modsecurity-rules.ts'
-import { flag, parseValue } from '../../language/values/values.ts'
+import { parseValue } from '../../language/values/value-parser.ts'
+import { flag } from '../../language/values/values.ts'
 import {
   hasModule,
   type InstalledModules,
@@ -22,8 +23,6 @@ import {
   unavailableProblem,
   unknownKeyProblem,
 } from './setting-problems.ts'
-
-export { nginxRejectedMarker, unappliedAccessKeys } from './setting-problems.ts' // MOVED
 
 /** The settings that apply without a ConfigMap: the default (`fallback`) of each key. */
 export const defaultSettings: Settings = Object.fromEntries(

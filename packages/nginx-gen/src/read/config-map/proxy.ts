@@ -2,6 +2,7 @@
 // the defaults of the annotations of the same name. registry.ts merges them with the other keys.
 
 import { directive } from '../../language/syntax/node.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
 import {
   argumentPair,
   bodySize,
@@ -13,19 +14,18 @@ import {
   oneOf,
   textMatching,
   url,
-  type ValueParser,
 } from '../../language/values/values.ts'
-import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
 import {
-  anyText,
-  commaSeparatedList,
+  accessNeutral,
   defineSetting,
   lenientListSetting,
+  notSimulatedByDiff,
   numberDirectiveSetting,
-  redirectCode,
-  statusCode,
+  type SettingTable,
+  simulatedByDiff,
   textDirectiveSetting,
-} from './values.ts'
+} from './define.ts'
+import { anyText, commaSeparatedList, redirectCode, statusCode } from './values.ts'
 
 export interface ProxySettings {
   readonly 'http-redirect-code': number

@@ -2,16 +2,18 @@
 // block clients. registry.ts merges them with the other keys.
 // Source: ingress-nginx 1.15 docs/user-guide/nginx-configuration/configmap.md.
 
-import { cidr, flag, nginxArgument, oneOf, type ValueParser } from '../../language/values/values.ts'
-import { notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { cidr, flag, nginxArgument, oneOf } from '../../language/values/values.ts'
 import {
   allowListSetting,
-  commaSeparatedList,
   defineSetting,
   denyListSetting,
+  notSimulatedByDiff,
   protective,
-  textOrRegex,
-} from './values.ts'
+  type SettingTable,
+  simulatedByDiff,
+} from './define.ts'
+import { commaSeparatedList, textOrRegex } from './values.ts'
 
 /**
  * The risk level of an annotation. An Ingress may use only annotations up to the ConfigMap's `annotations-risk-level`.

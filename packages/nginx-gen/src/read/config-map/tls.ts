@@ -2,17 +2,18 @@
 // them with the other keys.
 
 import { directive, literal } from '../../language/syntax/node.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { bytesOf, flag, integer, memorySize, nginxTime, textMatching } from '../../language/values/values.ts'
 import {
-  bytesOf,
-  flag,
-  integer,
-  memorySize,
-  nginxTime,
-  textMatching,
-  type ValueParser,
-} from '../../language/values/values.ts'
-import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
-import { defineSetting, flagDirectiveSetting, namespacedName, textDirectiveSetting } from './values.ts'
+  accessNeutral,
+  defineSetting,
+  flagDirectiveSetting,
+  notSimulatedByDiff,
+  type SettingTable,
+  simulatedByDiff,
+  textDirectiveSetting,
+} from './define.ts'
+import { namespacedName } from './values.ts'
 
 export interface TlsSettings {
   readonly 'ssl-protocols': string

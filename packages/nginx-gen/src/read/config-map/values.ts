@@ -4,26 +4,8 @@
 import { parseIp } from '@kubewire/kube-model'
 import { lexStatement } from '../../language/syntax/lex.ts'
 import { isValidPcre } from '../../language/values/compiles.ts'
-import {
-  controlCharacters,
-  integer,
-  isHeaderName,
-  splitList,
-  textMatching,
-  type ValueParser,
-} from '../../language/values/values.ts'
-
-export {
-  allowListSetting,
-  defineModuleSetting,
-  defineSetting,
-  denyListSetting,
-  flagDirectiveSetting,
-  lenientListSetting,
-  numberDirectiveSetting,
-  protective,
-  textDirectiveSetting,
-} from './define.ts' // MOVED
+import { controlCharacters, type ValueParser } from '../../language/values/value-parser.ts'
+import { integer, isHeaderName, splitList, textMatching } from '../../language/values/values.ts'
 
 /**
  * Accepts any text of up to 3,000 characters. This is safe, because it is quoted in nginx.conf. The caller deals with

@@ -2,26 +2,20 @@
 // registry.ts merges them with the other keys.
 
 import { directive, literal } from '../../language/syntax/node.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
+import { flag, integer, integerFrom, memorySize, nginxTime, size, textMatching } from '../../language/values/values.ts'
 import {
-  flag,
-  integer,
-  integerFrom,
-  memorySize,
-  nginxTime,
-  size,
-  textMatching,
-  type ValueParser,
-} from '../../language/values/values.ts'
-import { accessNeutral, notSimulatedByDiff, type SettingTable } from './define.ts'
-import {
+  accessNeutral,
   allowListSetting,
   defineSetting,
   flagDirectiveSetting,
-  ipAddress,
   lenientListSetting,
+  notSimulatedByDiff,
   numberDirectiveSetting,
+  type SettingTable,
   textDirectiveSetting,
-} from './values.ts'
+} from './define.ts'
+import { ipAddress } from './values.ts'
 
 /** The default of `max-worker-connections`. */
 export const defaultWorkerConnections = 16384

@@ -3,7 +3,7 @@
 // Source: ingress-nginx 1.15.1 pkg/flags/flags.go, ParseFlags.
 
 import { parseSelector } from '@kubewire/kube-model'
-import type { IngressFlags } from './flags.ts'
+import type { IngressFlags } from './flag-types.ts'
 
 /**
  * Returns a message for each error that must prevent startup. Where ingress-nginx has the same check, the message is

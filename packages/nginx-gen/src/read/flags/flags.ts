@@ -6,8 +6,6 @@ import { resourceLimits } from './budgets.ts'
 import type { IngressFlagTable } from './flag-types.ts'
 import { defaultGatewayController } from './gateway-options.ts'
 
-export type { IngressFlags, IngressFlagTable } from './flag-types.ts' // MOVED
-
 /** The type, default and help text of every flag, by name. The default of a `duration` is in milliseconds. */
 export const ingressFlags: IngressFlagTable = {
   'apiserver-host': {

@@ -3,7 +3,8 @@
 
 import { flag, integer } from '../../language/values/values.ts'
 import { type ControllerOptions, defaultControllerOptions } from './controller-options.ts'
-import { type IngressFlags, ingressFlags } from './flags.ts'
+import type { IngressFlags } from './flag-types.ts'
+import { ingressFlags } from './flags.ts'
 import type { GatewayOptions } from './gateway-options.ts'
 
 const optionOfFlag: { readonly [N in keyof IngressFlags]?: keyof ControllerOptions } = {

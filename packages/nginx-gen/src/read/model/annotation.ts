@@ -6,7 +6,7 @@
 // turns that data into nginx directives and says where they belong.
 
 import type { ClusterSnapshot, Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
-import type { ValueParser } from '../../language/values/values.ts'
+import type { ValueParser } from '../../language/values/value-parser.ts'
 import type { AccessEffect } from '../config-map/access-effect.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { RiskLevel } from '../config-map/security.ts'
@@ -14,20 +14,6 @@ import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { FeatureValues, Location } from './location.ts'
 import type { PlacedOutput } from './placed-output.ts'
 import type { Server } from './server.ts'
-
-export {
-  at,
-  type HostRedirect,
-  hostRedirect,
-  inHttp,
-  inServer,
-  type LocationSection,
-  locationSections,
-  markMatchedByRouter,
-  markPerRoute,
-  type PlacedOutput,
-  requestHeader,
-} from './placed-output.ts' // MOVED
 
 /** The chapter of the annotation reference that lists an annotation. */
 export type AnnotationGroup =

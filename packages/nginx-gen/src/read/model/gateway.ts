@@ -14,17 +14,6 @@ import type { CompressionSettings } from '../config-map/compression.ts'
 import type { FeatureValues } from './location.ts'
 import type { StreamTarget } from './stream.ts'
 
-export {
-  explicitKeysFeature,
-  extensionRefKey,
-  gatewayBackendName,
-  isSetExplicitly,
-  parseGatewayBackendName,
-  passCertificateKey,
-  routerPortKey,
-} from './gateway-keys.ts' // MOVED
-export { anchoredRouteRegexes, anchorRegex, caBundleFile, retryableStatusCodes } from './gateway-values.ts' // MOVED
-
 /** The resolved Gateway API objects, and the nginx ports that serve them. */
 export interface GatewayModel {
   readonly resolution: GatewayResolution

@@ -22,8 +22,6 @@ import type { BackendDraft, ParsedIngress, ReadContext } from './drafts.ts'
 import type { EndpointSliceLookup } from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
 
-export { externalNameTargetsOf, firstPortEndpoints, withCurrentEndpoints } from './backend-endpoints.ts' // MOVED
-
 /**
  * Returns the backends by name: first `globalDefault`, for requests that match no rule, then all that `ingresses`
  * (oldest first) refer to, then the external auth services that use `auth-keepalive`.

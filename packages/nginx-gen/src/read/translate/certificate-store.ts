@@ -3,7 +3,8 @@
 
 import type { ObjectRef, Secret } from '@kubewire/kube-model'
 import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { keyMatches, readCertificate } from '../../language/encoding/certificate.ts'
+import { readCertificate } from '../../language/encoding/certificate.ts'
+import { keyMatches } from '../../language/encoding/embedded-key.ts'
 import { hashText } from '../../language/encoding/hash.ts'
 import type { KeyMatcher } from '../../language/encoding/key-matcher.ts'
 import { memoizeByIdentity } from '../model/once-per-object.ts'

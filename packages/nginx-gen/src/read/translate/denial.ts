@@ -15,7 +15,7 @@ import { accessRestrictionPattern } from '../config-map/security.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { ReadContext } from './drafts.ts'
 import { hasTooManyCertificates } from './expanded-size.ts'
-import { findInvalidField } from './select.ts'
+import { findInvalidField } from './inspect-ingress.ts'
 
 /** The key that marks an Ingress as a denial. A symbol survives copying, and cannot come from the cluster. */
 const denialMarker: unique symbol = Symbol('denial')

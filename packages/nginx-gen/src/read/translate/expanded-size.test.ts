@@ -3,7 +3,8 @@ import { ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
-import { gatewayServiceName, isGatewayService, planGatewayServices } from '../../control/gateway/services.ts'
+import { gatewayServiceName, isGatewayService } from '../../control/gateway/service-identity.ts'
+import { planGatewayServices } from '../../control/gateway/services.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
 
 const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))

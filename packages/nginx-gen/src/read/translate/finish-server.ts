@@ -5,12 +5,13 @@
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
 import { defaultCertificateId } from '../model/tls.ts'
+import { createCertificateStore } from './certificate-store.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
 import { findServicePort } from './endpoints.ts'
 import { mergeHostSettings } from './host-settings.ts'
 import { buildOrderedLocations } from './order-paths.ts'
 import { effectiveAliases, requestedAliases } from './servers.ts'
-import { createCertificateStore, type HostCertificate, selectCertificate } from './tls.ts'
+import { type HostCertificate, selectCertificate } from './tls.ts'
 
 /** A finished server, and its certificate for `Model.tls`. */
 export interface FinishedServer {

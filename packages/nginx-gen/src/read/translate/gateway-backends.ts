@@ -10,7 +10,7 @@ import { affinity } from '../annotations/affinity.ts'
 import { balancing } from '../annotations/balancing.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { Backend, CookieAffinity } from '../model/backend.ts'
-import { gatewayBackendName } from '../model/gateway.ts'
+import { gatewayBackendName } from '../model/gateway-keys.ts'
 import type { FeatureValues } from '../model/location.ts'
 
 /** Returns the backend name for a Service port. With affinity, a hash of the affinity settings is appended. */

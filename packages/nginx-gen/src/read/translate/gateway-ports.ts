@@ -19,16 +19,6 @@ import { certificatesByName } from './gateway-certificates.ts'
 import { readParametersOrEmpty } from './gateway-parameters.ts'
 import { assignSocketPorts, isOffline, passthroughSocket } from './gateway-sockets.ts'
 
-export {
-  type AssignedSocket,
-  assignSocketPorts,
-  listenerSocketOrError,
-  listenersBySocket,
-  parsePortsConfigMap,
-  passthroughSocket,
-  rejectedListenerSocket,
-} from './gateway-sockets.ts' // MOVED
-
 /** Adds the certificates and files that a port needs to the model. */
 export interface PortResourceCollector {
   addCertificate(secret: Secret): Certificate

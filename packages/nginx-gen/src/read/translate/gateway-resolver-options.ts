@@ -21,6 +21,7 @@ import { featureOf } from '../model/annotation.ts'
 import { extensionRefKey } from '../model/gateway-keys.ts'
 import { anchorRegex, retryableStatusCodes } from '../model/gateway-values.ts'
 import { memoizeByIdentity } from '../model/once-per-object.ts'
+import { type CertificateOrError, createCertificateStore } from './certificate-store.ts'
 import type { ReadContext } from './drafts.ts'
 import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'
 import {
@@ -35,7 +36,6 @@ import { listenerSocketOrError, rejectedListenerSocket } from './gateway-sockets
 import { streamListenerError } from './gateway-streams.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { createNamespaceFilter } from './select.ts'
-import { type CertificateOrError, createCertificateStore } from './tls.ts'
 
 /**
  * Returns the resolver's options, which describe what nginx supports. Its callbacks add the ExtensionRef filters that

@@ -19,10 +19,6 @@ import type { ExtensionRefCache } from './gateway-extensions.ts'
 import { buildResolverOptions } from './gateway-resolver-options.ts'
 import type { IngressReader } from './read-ingress.ts'
 
-export type { ExtensionRefCache } from './gateway-extensions.ts' // MOVED
-export { buildResolverOptions } from './gateway-resolver-options.ts' // MOVED
-export { GatewayResourceCollector } from './gateway-resources.ts' // MOVED
-
 /** Reports whether Gateway API is enabled and at least one of its resource kinds exists. */
 export function servesGateways({ options, snapshot }: ReadContext): boolean {
   const kinds: GatewaySnapshot = snapshot

@@ -8,7 +8,7 @@
 
 import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
-import { parseValue } from '../../language/values/values.ts'
+import { parseValue } from '../../language/values/value-parser.ts'
 import type { NginxProblemCode } from '../../problem-codes.ts'
 import { listCaptureGroups, renameCaptureGroups } from '../annotations/captures.ts'
 import { usesGlobalAuth } from '../annotations/external-auth.ts'

@@ -20,8 +20,6 @@ import type { ControllerOptions } from '../flags/controller-options.ts'
 import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { findInvalidField } from './inspect-ingress.ts'
 
-export { findInvalidField } from './inspect-ingress.ts' // MOVED
-
 /** The annotation that named an Ingress's class before `spec.ingressClassName` existed. */
 export const classAnnotation = 'kubernetes.io/ingress.class'
 

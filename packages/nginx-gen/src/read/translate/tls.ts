@@ -11,8 +11,6 @@ import { type Certificate, defaultCertificateId, type TlsModel } from '../model/
 import type { CertificateStore } from './certificate-store.ts'
 import type { ParsedIngress } from './drafts.ts'
 
-export { type CertificateOrError, createCertificateStore, readTlsSecret } from './certificate-store.ts' // MOVED
-
 /** The certificate of a host: its own, the default certificate, or `undefined` if the host has no TLS settings. */
 export type HostCertificate = Certificate | typeof defaultCertificateId | undefined
 
