@@ -22,7 +22,9 @@ export type ParsedRecord = { readonly record: DnsRecord } | { readonly error: st
 
 /** Parses the first record line of `text`. Names are relative to the root, and the default TTL is 3600. */
 export function parseRecord(text: string): ParsedRecord {
-  const [line] = splitZoneText(text)
+  const { lines, parenthesisError } = splitZoneText(text)
+  if (parenthesisError !== undefined) return parenthesisError
+  const [line] = lines
   if (line === undefined) return { error: 'no record', place: '1:0' }
   return parseRecordLine(line.tokens, line.isIndented, { origin: '.', owner: '.', ttlSeconds: 3600 })
 }

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { parseRecord } from './parse-record.ts'
 import { printRecord } from './print-record.ts'
 import { decodeZoneText } from './zone-escapes.ts'
 import { readZoneRecords } from './zone-records.ts'
@@ -33,3 +34,20 @@ it.each(['CAA 0 issue "ca.test"', 'SSHFP 1 1 0123456789ABCDEF0123456789ABCDEF012
     expect(inBrowser).toBe(inNode)
   },
 )
+
+it.each([
+  ['a 60 TXT "x" )\nb 60 A 192.0.2.2', 'extra closing brace', '1:14'],
+  ['a 60 TXT ) x (\nb 60 A 192.0.2.2', 'extra closing brace', '1:10'],
+  [')\nb 60 A 192.0.2.2', 'extra closing brace', '1:1'],
+  ['a 60 TXT ( "x"\nb 60 A 192.0.2.2', 'unbalanced brace', '1:10'],
+])('rejects %j as a zone file and as a record: %s at %s', (text, message, place) => {
+  const error = `${message}: "${message}"`
+  expect(readZoneRecords(text, 'db', 'a.test.', () => undefined)).toEqual({
+    error: `db: dns: ${error} at line: ${place}`,
+  })
+  expect(parseRecord(text)).toEqual({ error, place })
+})
+
+it('accepts nested parentheses, and unbalanced ones that are quoted, escaped or in a comment', () => {
+  expect(read('a 60 TXT (( ")" ; )\n\\( ))\nb 60 A 192.0.2.2')).toBe(read('a 60 TXT ")" "("\nb 60 A 192.0.2.2'))
+})

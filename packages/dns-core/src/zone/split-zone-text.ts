@@ -18,12 +18,22 @@ export interface ZoneLine {
   readonly tokens: readonly ZoneToken[]
 }
 
-/** Splits a text into logical lines. An unclosed quote or parenthesis extends to the end of the text. */
-export function splitZoneText(whole: string): ZoneLine[] {
+/** The logical lines of a text. If there is a `parenthesisError`, it comes after any error in `lines`. */
+export interface SplitZoneText {
+  readonly lines: readonly ZoneLine[]
+  readonly parenthesisError?: { readonly error: string; readonly place: string }
+}
+
+/**
+ * Splits a text into logical lines. An unclosed quote or parenthesis extends to the end of the text. Splitting stops
+ * before a line with a stray `)`. The messages for unbalanced parentheses are those of miekg/dns (scan.go).
+ */
+export function splitZoneText(whole: string): SplitZoneText {
   const text = whole.replace(/^\ufeff/, '')
   const lines: ZoneLine[] = []
   let tokens: ZoneToken[] = []
-  let openParentheses = 0
+  // The `LINE:COLUMN` of each `(` that is still open.
+  const openParentheses: string[] = []
   let lineNumber = 1
   // The line on which the current logical line began. Inside parentheses, `lineNumber` moves past it.
   let firstLineNumber = 1
@@ -33,13 +43,17 @@ export function splitZoneText(whole: string): ZoneLine[] {
     if (tokens.length > 0) lines.push({ firstLineNumber, isIndented, tokens })
     tokens = []
   }
+  const fail = (message: string, place: string): SplitZoneText => ({
+    lines,
+    parenthesisError: { error: `${message}: "${message}"`, place },
+  })
   for (let i = 0; i < text.length; ) {
     const c = text[i] ?? ''
     if (c === '\n') {
       lineNumber++
       i++
       lineStartOffset = i
-      if (openParentheses === 0) {
+      if (openParentheses.length === 0) {
         finishLine()
         firstLineNumber = lineNumber
         isIndented = /[ \t]/.test(text[i] ?? '')
@@ -48,7 +62,9 @@ export function splitZoneText(whole: string): ZoneLine[] {
       // A comment extends to the end of the line.
       while (i < text.length && text[i] !== '\n') i++
     } else if (c === '(' || c === ')') {
-      openParentheses += c === '(' ? 1 : -1
+      const position = `${lineNumber}:${i - lineStartOffset + 1}`
+      if (c === '(') openParentheses.push(position)
+      else if (openParentheses.pop() === undefined) return fail('extra closing brace', position)
       i++
     } else if (/\s/.test(c)) {
       // Only the first line's indentation is detected here. The newline branch above detects that of later lines.
@@ -63,7 +79,8 @@ export function splitZoneText(whole: string): ZoneLine[] {
     }
   }
   finishLine()
-  return lines
+  const [unclosedPosition] = openParentheses
+  return unclosedPosition === undefined ? { lines } : fail('unbalanced brace', unclosedPosition)
 }
 
 /** Reads the token at `start`, on the line that begins at `lineStartOffset`. `end` is the offset after the token. */

@@ -56,7 +56,8 @@ function readRecordsFromText(text: string, state: ParserState, readFile: ReadZon
   // The name of the previous record. An indented line has no name of its own, and uses this one.
   let owner = origin
   const records: DnsRecord[] = []
-  for (const line of splitZoneText(text)) {
+  const { lines, parenthesisError } = splitZoneText(text)
+  for (const line of lines) {
     const { tokens, isIndented } = line
     const argument = tokens[1]
     const fail = (message: string, token = argument): ZoneRecords => {
@@ -97,6 +98,8 @@ function readRecordsFromText(text: string, state: ParserState, readFile: ReadZon
     if (!hasTtlDirective) ttlSeconds = parsed.record.ttlSeconds
     records.push(parsed.record)
   }
+  if (parenthesisError !== undefined)
+    return { error: `${fileName}: dns: ${parenthesisError.error} at line: ${parenthesisError.place}` }
   return { records }
 }
 
