@@ -1,6 +1,12 @@
 // Exports for Kubewire's own packages. They may change in any release.
 
-export { builtInApiVersions, groupOf, invertKindTable, isCustomWithBuiltInKind } from './api-groups.ts'
+export {
+  builtInApiVersions,
+  groupOf,
+  invertKindTable,
+  isCustomWithBuiltInKind,
+  objectIdentityKey,
+} from './api-groups.ts'
 export { checkExpectBlock } from './cases/expect-problem.ts'
 export { parseFieldPath } from './decode/field-path.ts'
 export { watchDirectories } from './follow-directories.ts'

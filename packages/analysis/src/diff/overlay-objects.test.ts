@@ -92,3 +92,22 @@ it('a new object is added, in the default namespace unless it names one', () => 
   const file = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'cup' } }
   expect(simulateKubectlApply([service('milk')], [file])[1].metadata).toEqual({ name: 'cup', namespace: 'default' })
 })
+
+it('adds a Knative Service, and keeps the live core Service of the same name and its slices', () => {
+  const objects = [service('tea'), endpointSlice('tea', ['10.0.0.1'])]
+  const knative = (spec) => object('serving.knative.dev/v1 Service', 'tea', spec)
+  const file = knative({ template: {} })
+  expect(simulateKubectlApply(objects, [file])).toStrictEqual([...objects, file])
+  expect(simulateKubectlApply([...objects, knative({ selector: { a: 'b' } })], [file])).toStrictEqual([
+    ...objects,
+    file,
+  ])
+})
+
+it.each([
+  ['gateway.networking.k8s.io/v1beta1', 'gateway.networking.k8s.io/v1', 'HTTPRoute'],
+  ['extensions/v1beta1', 'networking.k8s.io/v1', 'Ingress'],
+])('an object of %s replaces the live %s %s', (fileVersion, liveVersion, kind) => {
+  const file = object(`${fileVersion} ${kind}`, 'tea', { rules: [] })
+  expect(simulateKubectlApply([object(`${liveVersion} ${kind}`, 'tea', {})], [file])).toStrictEqual([file])
+})

@@ -11,21 +11,23 @@ import {
   serviceNameLabel,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
+import { isCustomWithBuiltInKind, objectIdentityKey } from '@kubewire/kube-model/internal'
 
 /** Returns the live objects, with those of the files added or replacing their live versions. */
 export function simulateKubectlApply(
   liveObjects: readonly KubeObject[],
   fileObjects: readonly KubeObject[],
 ): readonly KubeObject[] {
-  const liveById = new Map(liveObjects.map((object) => [idOf(object), object]))
+  const liveById = new Map(liveObjects.map((object) => [objectIdentityKey(object), object]))
   const merged = new Map(liveById)
   // If a Service's selector changes, its live EndpointSlices list the wrong Pods, so they are left out of the result.
   // The caller then infers the Service's endpoints again.
   const staleServices = new Set<string>()
   for (const fileObject of fileObjects.map(withDefaultNamespace)) {
-    const liveObject = liveById.get(idOf(fileObject))
-    merged.set(idOf(fileObject), liveObject === undefined ? fileObject : withLiveState(liveObject, fileObject))
-    if (fileObject.kind !== 'Service' || liveObject === undefined) continue
+    const id = objectIdentityKey(fileObject)
+    const liveObject = liveById.get(id)
+    merged.set(id, liveObject === undefined ? fileObject : withLiveState(liveObject, fileObject))
+    if (!isCoreService(fileObject) || liveObject === undefined) continue
     if (!deepEqual(selectorOf(liveObject), selectorOf(fileObject))) staleServices.add(keyOf(fileObject))
   }
   return [...merged.values()].filter(
@@ -34,8 +36,8 @@ export function simulateKubectlApply(
   )
 }
 
-function idOf(object: KubeObject): string {
-  return `${object.kind} ${keyOf(object)}`
+function isCoreService(object: KubeObject): boolean {
+  return object.kind === 'Service' && !isCustomWithBuiltInKind(object)
 }
 
 function selectorOf(object: KubeObject): unknown {
@@ -51,7 +53,7 @@ function withLiveState(liveObject: KubeObject, fileObject: KubeObject): KubeObje
     metadata: { ...fileObject.metadata, ...(creationTimestamp === undefined ? {} : { creationTimestamp }) },
     ...(status === undefined ? {} : { status }),
   } as KubeObject
-  return fileObject.kind === 'Service' ? withLiveAllocations(liveObject, object) : object
+  return isCoreService(fileObject) ? withLiveAllocations(liveObject, object) : object
 }
 
 /**
