@@ -106,23 +106,26 @@ function addressErrors(address: string, listPath: string, addressPath: string, a
   if (!ip) return [invalidValue(addressPath, address, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')]
   if (addressType === 'IPv4' && ip.family !== 4) return [invalidValue(listPath, address, 'must be an IPv4 address')]
   if (addressType === 'IPv6' && ip.family !== 6) return [invalidValue(listPath, address, 'must be an IPv6 address')]
-  const problem = specialAddressProblem(ip.text)
+  const problem = specialAddressProblem(address)
   return problem === undefined ? [] : [invalidValue(addressPath, address, problem)]
 }
 
 /**
  * Returns the error message if an address is unspecified, loopback or link-local, and so cannot be an endpoint
- * (Kubernetes' `ValidateNonSpecialIP`). The checks compare text, so `address` must be an IP in canonical form.
+ * (Kubernetes' `ValidateNonSpecialIP`). `address` must be a valid IP, in any notation.
  */
 export function specialAddressProblem(address: string): string | undefined {
-  if (address === '0.0.0.0' || address === '::') return `may not be unspecified (${address})`
-  if (/^127\./.test(address) || address === '::1') {
+  // The checks compare the canonical text, in which an IPv6 group has no leading zeros: `fe8::` is `0fe8::`.
+  const text = parseIp(address)?.text ?? address
+  if (text === '0.0.0.0' || text === '::') return `may not be unspecified (${address})`
+  if (/^127\./.test(text) || text === '::1') {
     return 'may not be in the loopback range (127.0.0.0/8, ::1/128)'
   }
-  if (/^169\.254\./.test(address) || /^fe[89ab]/i.test(address)) {
+  if (/^169\.254\./.test(text) || /^fe[89ab][0-9a-f]:/.test(text)) {
     return 'may not be in the link-local range (169.254.0.0/16, fe80::/10)'
   }
-  if (/^224\.0\.0\./.test(address) || /^ff02:/i.test(address)) {
+  // Go's `IsLinkLocalMulticast` ignores the flags of an IPv6 multicast address, which are its third digit.
+  if (/^224\.0\.0\./.test(text) || /^ff[0-9a-f]2:/.test(text)) {
     return 'may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'
   }
   return undefined
