@@ -5,7 +5,7 @@
 // `zone.origin` is the name of the apex. `zone.recordsByOwner` has all records except the apex's SOA and NS records.
 // `zone.existingNames` also has the empty non-terminals: names without records of their own that have names below them.
 
-import { foldName, isUnder, labelsOf, type Name, parentName } from '../message/name.ts'
+import { foldName, isUnder, joinName, labelsOf, type Name, parentName } from '../message/name.ts'
 import { type Eventually, whenResolved } from '../message/outcome.ts'
 import { type DnsRecord, nameRecord, targetOf } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
@@ -157,7 +157,7 @@ function classifyTargetReply(reply: Reply | undefined): ZoneResultKind {
 /** Answers a name below a DNAME with that record and a synthesized CNAME, which is then followed (RFC 6672). */
 function followDname(query: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): Eventually<ZoneResult> {
   const target = targetOf(dname) ?? '.'
-  const cnameTarget = `${name.slice(0, name.length - owner.length)}${target === '.' ? '' : target}`
+  const cnameTarget = joinName(owner === '.' ? name : name.slice(0, name.length - owner.length), target)
   if (foldName(cnameTarget) === name) return servfailResult
   const cname = nameRecord(name, rrType.CNAME, dname.ttlSeconds, cnameTarget)
   const dnameRecords = [dname, ...(query.dnssecOk ? signaturesOf(query.zone, owner, rrType.DNAME) : [])]
