@@ -77,6 +77,7 @@ const precedenceLevels: readonly (readonly string[])[] = [
   ['**', '^'],
   ['??'],
 ]
+const exponentLevel: number = precedenceLevels.findIndex((operators) => operators.includes('**'))
 
 /** Reads operands joined by the operators of `precedenceLevels[level]` or of any higher level. */
 function readBinary(reader: TokenReader, level: number): Expression {
@@ -103,10 +104,11 @@ function readNegatedOperation(reader: TokenReader, left: Expression, level: numb
   return { kind: 'unary', operator: 'not', operand }
 }
 
+/** As in expr-lang, a unary operator binds less tightly than `**`, `^` and `??`: `-2 ** 2` is -4. */
 function readUnary(reader: TokenReader): Expression {
   const operator = reader.takeIf('!', 'not', '-', '+')
   if (operator === undefined) return readPostfix(reader, readPrimary(reader))
-  return { kind: 'unary', operator: operator === '!' ? 'not' : operator, operand: readUnary(reader) }
+  return { kind: 'unary', operator: operator === '!' ? 'not' : operator, operand: readBinary(reader, exponentLevel) }
 }
 
 /** Reads any `.field`, `?.field` and `[…]` that follow the expression `start`. */

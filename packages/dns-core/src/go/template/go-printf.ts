@@ -19,7 +19,10 @@ export function sprintf(format: string, args: readonly TemplateValue[]): string 
       const value = args[argIndex++]
       const text = formatVerb(verb, value, flags, precision === undefined ? undefined : Number(precision))
       if (flags.includes('-')) return text.padEnd(Number(width || 0))
-      return text.padStart(Number(width || 0), flags.includes('0') ? '0' : ' ')
+      if (!flags.includes('0')) return text.padStart(Number(width || 0))
+      // Zeros go between a number's sign and its digits.
+      const sign = typeof value === 'number' && verb !== 'c' ? (/^[-+]/.exec(text)?.[0] ?? '') : ''
+      return sign + text.slice(sign.length).padStart(Number(width || 0) - sign.length, '0')
     },
   )
 }
