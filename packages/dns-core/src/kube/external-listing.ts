@@ -10,7 +10,7 @@
 //   web.shop.ZONE              SRV  0 100 80 web.shop.ZONE
 //   _http._tcp.web.shop.ZONE   SRV  0 100 80 web.shop.ZONE
 
-import { absoluteName, labelsOf, type Name } from '../message/name.ts'
+import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import type { ClusterPort, ClusterService } from './cluster-objects.ts'
 import {
@@ -81,10 +81,7 @@ function withoutFirstTwoLabels(host: string): string {
 function listEndpointRecords(source: ExternalLookupContext, service: ClusterService, zone: Name): DnsRecord[] {
   const matchesAnyPort = (): boolean => true
   const entries = externalEndpointEntries(source, service, zone, matchesAnyPort)
-  const [first] = entries
-  if (first === undefined) return []
-  // Removing the endpoint's label leaves the name of the Service.
-  const serviceName = first.target.slice(first.target.indexOf('.') + 1)
+  const serviceName = joinName(`${service.name}.${service.namespace}`, zone)
   const entriesByPortSrvName = new Map<Name, ExternalEntry[]>()
   for (const { servicePort, target, port } of entries) {
     if (servicePort.name === '') continue
