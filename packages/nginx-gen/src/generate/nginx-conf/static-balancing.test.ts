@@ -9,12 +9,13 @@ import { renderConfig } from './render.ts'
 const options = { balancing: 'static' } as const
 
 /** Builds the shop fixture with a canary on another Service, selected by the header X-Canary. */
-function withCanary() {
+function withCanary(extraAnnotations: { readonly [name: string]: string } = {}) {
   const backend = { service: { name: 'next', port: { number: 80 } } }
   const rules = [{ host: 'tea.example', http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
   const annotations = {
     'nginx.ingress.kubernetes.io/canary': 'true',
     'nginx.ingress.kubernetes.io/canary-by-header': 'X-Canary',
+    ...extraAnnotations,
   }
   const one = ingress('shop/next', { rules }, annotations)
   const later = { ...one, metadata: { ...one.metadata, creationTimestamp: '2026-01-02T00:00:00Z' } }
@@ -34,6 +35,21 @@ describeRequests('a canary without Lua', withCanary().tree, [
     'sends X-Canary: never to the main backend',
   ],
 ])
+
+// nginx 1.22.1 rejects `0.00%` with "invalid percent value".
+it.each([
+  [1, []],
+  [10, ['0.01% shop-next-80', '* shop-tea-80']],
+  [99_990, ['99.99% shop-next-80', '* shop-tea-80']],
+  [99_999, ['* shop-next-80']],
+])('without Lua, canary-weight %i of 100000 gives the split_clients entries %j', (weight, entries) => {
+  const { text } = withCanary({
+    'nginx.ingress.kubernetes.io/canary-weight': String(weight),
+    'nginx.ingress.kubernetes.io/canary-weight-total': '100000',
+  })
+  const body = /split_clients [^{]*\{([^}]*)\}/.exec(text)?.[1] ?? ''
+  expect(body.match(/\S+ \S+(?=;)/g) ?? []).toEqual(entries)
+})
 
 describe('a configuration without Lua', () => {
   it('loads no Lua module and lists the endpoints in nginx.conf', () => {

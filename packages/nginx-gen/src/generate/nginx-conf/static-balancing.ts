@@ -119,15 +119,20 @@ interface CanaryChoice {
   readonly canary: TextArgument
 }
 
-/** Renders the random split by canary weight. Returns `undefined` if the weight is 0. */
+/**
+ * Renders the random split by canary weight. `split_clients` accepts hundredths of a percent and rejects 0%, so the
+ * share is rounded. Returns `undefined` if it rounds to 0.
+ */
 function renderWeight(
   { weight, weightTotal }: CanaryPolicy,
   { id, main, canary }: CanaryChoice,
 ): ConfigNode | undefined {
-  const share = Math.min(Math.max(weight / weightTotal, 0), 1)
-  if (share === 0) return undefined
+  const hundredths = Math.round((10_000 * weight) / weightTotal)
+  if (hundredths <= 0) return undefined
   const entries =
-    share === 1 ? [directive('*', canary)] : [directive(`${(share * 100).toFixed(2)}%`, canary), directive('*', main)]
+    hundredths >= 10_000
+      ? [directive('*', canary)]
+      : [directive(`${(hundredths / 100).toFixed(2)}%`, canary), directive('*', main)]
   return block('split_clients', ['$request_id', `$canary_weight_${id}`], entries)
 }
 
