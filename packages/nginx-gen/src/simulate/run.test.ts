@@ -23,6 +23,18 @@ describe('variables and headers', () => {
     expect([header('ONE'), header('two'), header('other')]).toEqual(['1', 't:wo', 'd'])
   })
 
+  // The expected values are those of nginx 1.22.1.
+  it.each([
+    ['$1_v2', 'a_v2'],
+    ['$1abc', 'aabc'],
+    ['$10', 'a0'],
+    ['$2$1', 'ba'],
+    ['$arg_v2', 'query'],
+  ])('%s expands to %s after a regex with ten groups has matched', (text, value) => {
+    const config = http(`server { location ~ ^/(a)(b)(c)(d)(e)(f)(g)(h)(i)(j) { add_header Y ${text}; return 200; } }`)
+    expect(simulateRequest(config(), { host: 'h', path: '/abcdefghij?v2=query' }).responseHeaders).toEqual({ y: value })
+  })
+
   // The expected values of the next two tables are those of nginx 1.22.1.
   it.each([
     ['example.com', 'dot'],

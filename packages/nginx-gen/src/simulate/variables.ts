@@ -37,10 +37,13 @@ export interface RequestState {
   routeRules?: readonly SourceNode[]
 }
 
-/** Replaces each `$name` and `${name}` in a text by the variable's value. */
+/**
+ * Replaces each `$name` and `${name}` in a text by the variable's value. A capture has one digit, so `$10` is `$1`
+ * followed by `0`. Source: nginx ngx_http_script_compile.
+ */
 export function expandVariables(text: string, state: RequestState): string {
   if (!text.includes('$')) return text
-  return text.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (_, braced?: string, bare?: string) =>
+  return text.replaceAll(/\$(?:\{(\w+)\}|([1-9]|\w+))/g, (_, braced?: string, bare?: string) =>
     variableValue(braced ?? bare ?? '', state),
   )
 }
