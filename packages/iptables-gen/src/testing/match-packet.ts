@@ -94,7 +94,7 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const source = resolveTestAddress(clientText, input).ip
   if (serviceReferencePattern.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const match = (client: Client): MatchResult => matchPacketFromClient(client, setup, input, expectation, rules)
-  // A client that is not a bare IP address is either the node, or a Pod or workload.
+  // A client that is not a bare IP address is either a node, or a Pod or workload.
   const isNamedClient = parseIp(from) === undefined
   if (isNamedClient) return match({ source, isPod: !from.startsWith('node'), usesLoadBalancer: false })
   const isPod = isPodAddress(source, setup, snapshot)
@@ -144,7 +144,7 @@ function matchPacketFromClient(
   const trace = simulatePacket(
     rules ?? buildRuleset({ ...snapshot, services }, proxyOptionsForSetup(clientSetup, source.family)).ruleset,
     {
-      entry: from.startsWith('node') ? 'local' : 'arriving',
+      entry: isNodeUnderTest(from, setup) ? 'local' : 'arriving',
       protocol,
       source,
       destination: destination.ip,
@@ -173,6 +173,12 @@ function matchPacketFromClient(
     return `${summary}\n${printServiceSteps(explainPacket(trace), problems)}`.trimEnd()
   }
   return { pass, message }
+}
+
+/** Reports whether the client is `node`, `node ADDRESS`, or `node/NAME` with the name of the setup's node. */
+function isNodeUnderTest(from: string, setup: PacketSetup): boolean {
+  const [withoutPort] = from.split(':')
+  return /^node( |$)/.test(from) || withoutPort === `node/${setup.node}`
 }
 
 /** If a Pod's address is outside the Pod network, makes that address the Pod network, so that the rules see a Pod. */

@@ -1,4 +1,4 @@
-import { endpointSlice, service } from '@kubewire/kube-model/testing'
+import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import './vitest.ts'
 
@@ -30,6 +30,27 @@ describe('toDeliver', () => {
     expect(() =>
       expect(shop).toDeliver('203.0.113.9', '10.96.4.5:80', 'rejected', { isSourceRewritten: true }),
     ).toThrow()
+  })
+
+  // With externalTrafficPolicy: Local and no local endpoint, an external IP serves only the node itself and Pods.
+  it.each([
+    ['node/edge-2', 'dropped'],
+    ['node/edge', '10.244.1.11:8080'],
+    ['node', '10.244.1.11:8080'],
+    ['node 192.0.2.21', '10.244.1.11:8080'],
+  ])('on the node edge, a packet from %s to an external IP with a Local policy gives %s', (from, landsOn) => {
+    const objects = [
+      node('edge', ['192.0.2.21']),
+      node('edge-2', ['192.0.2.22']),
+      service('shop/tea', {
+        externalIPs: ['203.0.113.7'],
+        clusterIP: '10.96.4.4',
+        externalTrafficPolicy: 'Local',
+        ports: [{ name: 'http', port: 80, targetPort: 8080 }],
+      }),
+      endpointSlice('shop/tea', [{ addresses: ['10.244.1.11'], nodeName: 'edge-2' }]),
+    ]
+    expect({ objects, node: 'edge' }).toDeliver(from, '203.0.113.7:80', landsOn)
   })
 
   it('inverts its result with .not', () => {
