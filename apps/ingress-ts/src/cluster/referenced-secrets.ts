@@ -220,10 +220,16 @@ class SecretReader {
    * Stores a result, where `undefined` means that the Secret does not exist. Emits a change for a first or new result.
    */
   #storeResult(entry: SecretEntry, secret: Secret | undefined): void {
+    // A read can outlast its entry. The key in `unreadKeys` may then belong to a newer entry for the same Secret.
+    if (!this.#isCached(entry)) return
     const isNew = entry.secret?.metadata?.resourceVersion !== secret?.metadata?.resourceVersion
     entry.secret = secret
     const isFirstRead = this.unreadKeys.delete(objectKey(entry.namespace, entry.name))
     if (isNew || isFirstRead) this.changes.next(objectKey(entry.namespace, entry.name))
+  }
+
+  #isCached(entry: SecretEntry): boolean {
+    return this.entries.get(objectKey(entry.namespace, entry.name)) === entry
   }
 
   /** Fetches the Secret into its entry, and retries with back-off after any error other than 404. */
@@ -271,8 +277,7 @@ class SecretReader {
     const delayMs = Math.min(1000 * 2 ** earlierFailures, maxRetryMs)
     const timer = setTimeout(() => {
       this.#timers.delete(timer)
-      const isStillCached = this.entries.get(objectKey(entry.namespace, entry.name)) === entry
-      if (isStillCached) void this.#read(entry, earlierFailures + 1)
+      if (this.#isCached(entry)) void this.#read(entry, earlierFailures + 1)
     }, delayMs)
     this.#timers.add(timer)
   }

@@ -153,6 +153,33 @@ describe('the Secret cache', () => {
     expect(await read(1000)).toBe('renewed')
   })
 
+  it.each([
+    ['a Secret', () => secret('old')],
+    ['a 404', () => refuse(404)],
+  ])(
+    'keeps a Secret unread until its own read ends, if a read from before it was dropped returns %s',
+    async (_, late) => {
+      const { cluster, secrets, read } = await start()
+      const changes = recorded(secrets.changes$)
+      cluster.request
+        .mockImplementationOnce(() => new Promise((done) => setTimeout(done, 500)).then(late))
+        .mockImplementationOnce(() => new Promise((done) => setTimeout(done, 1000, secret('first'))))
+      await read()
+      secrets.dropUnreferenced(() => false)
+      secrets.dropUnreferenced(() => false)
+      expect([await read(600), [...secrets.unreadKeys()], changes]).toEqual([undefined, ['shop/tls'], []])
+      expect([await read(600), [...secrets.unreadKeys()], changes]).toEqual(['first', [], ['shop/tls']])
+    },
+  )
+
+  it('stores a read that ends after a single sweep, which does not drop the Secret', async () => {
+    const { cluster, secrets, read } = await start()
+    cluster.request.mockImplementationOnce(() => new Promise((done) => setTimeout(done, 500, secret('first'))))
+    await read()
+    secrets.dropUnreferenced(() => false)
+    expect([await read(600), secrets.unreadKeys().size]).toEqual(['first', 0])
+  })
+
   it('reads at most 16 Secrets at once and 8 per namespace, and settle waits at most two seconds', async () => {
     const { cluster, secrets } = await start()
     cluster.request.mockReturnValue(new Promise(() => {}))
