@@ -9,6 +9,7 @@
 //   any other       generated checks   the generated DNS and Ingress checks
 //
 // Without the ingress controller, its checks are dropped. For examples/shop without root, they are simulated instead.
+// The table describes `selectChecks`. Without root, `selectTourChecks` uses generated checks for examples/shop too.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import type { DemoContext } from '../context.ts'
