@@ -95,7 +95,7 @@ for (const which of ['mini', 'real']) {
     ])('kubewire %s', async (line, code, text) => {
       const result = await kubewire(`${line} --kubeconfig ${server.kubeconfig}`)
       expect(result).toMatchObject({ code })
-      expect(result.writeStdout + result.notes).toContain(text)
+      expect(result.data + result.notes).toContain(text)
     })
 
     it('the functions take raw JSON', async () => {

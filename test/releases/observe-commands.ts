@@ -54,9 +54,14 @@ function editsOf(documents: readonly Document[]): ReadonlyMap<string, readonly D
 
 async function run(product: Product, words: readonly string[]): Promise<{ result: Result; data: string }> {
   const chunks: string[] = []
+  const writeStdout = (text: string): number => chunks.push(text)
+  const writeStderr = (): void => {}
   const output = {
-    writeStdout: (text: string) => chunks.push(text),
-    writeStderr: () => {},
+    writeStdout,
+    writeStderr,
+    // The names of these two functions in releases up to 0.5.0.
+    data: writeStdout,
+    note: writeStderr,
     readStdin: async () => '',
     hasColour: false,
   }
