@@ -30,7 +30,7 @@ describe.skipIf(noRealServer !== undefined)('explain on a real API server', () =
   let server: Awaited<ReturnType<typeof startServer>>
   const installed = new Map()
   const ask = async (line, kubeconfig = server.kubeconfig) => {
-    const { writeStdout: data, notes } = await kubewire(`explain ${line} --kubeconfig ${kubeconfig} -o json`)
+    const { data, notes } = await kubewire(`explain ${line} --kubeconfig ${kubeconfig} -o json`)
     return data === '' ? notes : JSON.parse(data)
   }
 
@@ -104,9 +104,9 @@ describe.skipIf(noRealServer !== undefined)('explain on a real API server', () =
       verdict: 'unknown',
       fix: expect.stringContaining('permission'),
     })
-    expect(
-      (await kubewire(`ingress explain http://front.example.org/api -n shop --kubeconfig ${dev}`)).writeStdout,
-    ).toContain('shop-api-80')
+    expect((await kubewire(`ingress explain http://front.example.org/api -n shop --kubeconfig ${dev}`)).data).toContain(
+      'shop-api-80',
+    )
     expect(await kubewire(`lint --kubeconfig ${dev}`)).toMatchObject({ code: 0 })
     await install(cases.find(([name]) => name === 'deny-all')[1])
     expect(outcomeOf(await ask('http://api --from pod/web', dev))).toEqual([
