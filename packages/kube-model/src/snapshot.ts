@@ -166,7 +166,7 @@ export function skippedObjectErrors(snapshot: object): readonly Problem[] {
 }
 
 /** A snapshot without any objects. */
-export const emptySnapshot: ClusterSnapshot = snapshotOf([])
+export const emptySnapshot: ClusterSnapshot = /* @__PURE__ */ snapshotOf([])
 
 /** Returns the objects of a collection sorted by namespace and then name, for deterministic output. */
 export function sortedObjects<T extends KubeObject>(collection: ObjectCollection<T>): T[] {
