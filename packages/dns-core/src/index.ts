@@ -4,14 +4,25 @@
 
 export type { ObjectSource, Problem } from '@kubewire/kube-model'
 export type { ResolverProblemCode } from './problem-codes.ts'
-export { createResolver, type ResolverOptions } from './server/create-resolver.ts'
-export type { WireResolver, ResolverClient, Resolver, ResponsePacket } from './server/packet-resolver.ts'
+export {
+  createResolver,
+  type WireResolver,
+  type ResolverClient,
+  type Resolver,
+  type ResolverOptions,
+  type ResponsePacket,
+} from './server/create-resolver.ts'
 export { type DnsResponse, type QueryDnsOptions, queryDns } from './server/query-dns.ts'
 
 // Write a plugin
 
-export { definePlugin } from './extension/define-plugin.ts'
-export type { PluginContext, PluginHandler, PluginPorts, PluginSpec } from './extension/plugin-spec.ts'
+export {
+  definePlugin,
+  type PluginContext,
+  type PluginHandler,
+  type PluginPorts,
+  type PluginSpec,
+} from './extension/define-plugin.ts'
 export type { PluginCluster } from './extension/plugin-cluster.ts'
 export { type PluginKit, pluginKit } from './extension/plugin-kit.ts'
 export type { PluginWatch } from './extension/watched-kinds.ts'
@@ -23,14 +34,12 @@ export type { ExchangeOptions, ExchangeResult, MetricsPort, Ports, Upstream } fr
 
 // Run the server blocks of a Corefile, and see which plugin answers
 
-export type { Answer, RunningBlock } from './server/answer-query.ts'
-export type { DnsServer, Listener } from './server/dns-server.ts'
+export type { Answer, DnsServer, Listener, RunningBlock } from './server/dns-server.ts'
 export { createDnsServer } from './server/dns-server.ts'
 export { createErrorBoundary, type ErrorBoundary } from './server/error-boundary.ts'
 export { blockName, explainQuery, type QueryExplanation } from './server/explain.ts'
 export { type ListedZone, listClusterZones, printZone } from './server/list-cluster-zones.ts'
-export { applyObject, isWatched, watchedObjects } from './server/watch-selection.ts'
-export { type PlainWorld, plainPorts } from './server/plain-ports.ts'
+export { applyObject, isWatched, type PlainWorld, plainPorts, watchedObjects } from './server/plain-ports.ts'
 
 // Names, records, queries and replies, and their text
 
@@ -84,5 +93,4 @@ export type { HotGroup } from './hot/response-entry.ts'
 export { ConnectionPool, type PoolPorts, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
 export { readResponse } from './upstream/exchange-result.ts'
 export type { Claim, FairHolder } from './limits/fair-holder.ts'
-export { type BudgetShare, ByteBudget } from './limits/byte-budget.ts'
-export { divideMemory, type MemoryLimits } from './limits/memory-limits.ts'
+export { type BudgetShare, ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'

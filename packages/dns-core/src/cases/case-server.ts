@@ -30,7 +30,7 @@ export interface CaseServerBench {
 }
 
 /** Parses EDNS options written as `CODE:HEX`. */
-function parseEdnsOptions(texts: readonly string[] = []): EdnsOption[] {
+function optionsOf(texts: readonly string[] = []): EdnsOption[] {
   return texts.map((text) => {
     const [code = '', hex = ''] = text.split(':')
     return { code: Number(code), data: Uint8Array.from(Buffer.from(hex, 'hex')) }
@@ -56,7 +56,7 @@ export function questionBytes(query: DnsCaseQuery, id: number): Uint8Array {
             udpSize: edns.udpSize ?? 1232,
             version: edns.version ?? 0,
             dnssecOk: edns.do ?? false,
-            options: parseEdnsOptions(edns.options),
+            options: optionsOf(edns.options),
           },
         }),
   })

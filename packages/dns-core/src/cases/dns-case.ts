@@ -67,7 +67,7 @@ export interface DnsCase {
 }
 
 /** The keys allowed in a query's `expect`. */
-export const expectedReplyKeys: Readonly<Record<string, CaseKeys>> = anyOf(
+export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf(
   'rcode aa tc answer authority additional ordered answerCount serial',
 )
 
@@ -75,15 +75,14 @@ export const expectedReplyKeys: Readonly<Record<string, CaseKeys>> = anyOf(
 const queryKeys: CaseKeys = {
   ...anyOf('q transport client unsure note'),
   edns: anyOf('udpSize do version'),
-  expect: expectedReplyKeys,
+  expect: expectKeys,
 }
 
 /**
  * The keys allowed in a case file. Pass them to kube-model's `unknownKeys` to find misspelt ones. `scenario`, `about`,
  * `note`, `unsure` and `beyondOriginal` (a deliberate difference from CoreDNS) only describe the case.
  *
- * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks
- * values.
+ * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
  */
 export const dnsCaseKeys: CaseKeys = {
   ...anyOf('scenario about note unsure beyondOriginal cluster corefile files env serverAddresses noApiServer'),

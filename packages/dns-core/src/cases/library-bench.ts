@@ -9,13 +9,13 @@ import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-mo
 import type { ObjectSink, Ports } from '../chain/ports.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import { HotAnswers } from '../hot/hot-answers.ts'
-import type { WatchedResource } from '../kube/cluster-view.ts'
+import type { WatchedKind, WatchedResource, WatchRequest } from '../kube/cluster-view.ts'
+import type { ZoneIndex } from '../kube/zone-index.ts'
 import type { Query } from '../message/query.ts'
 import { serverPlans } from '../plan/server-plans.ts'
-import type { Answer } from '../server/answer-query.ts'
-import { createDnsServer, type DnsServer, type Listener } from '../server/dns-server.ts'
-import { simulateInitialList } from '../server/plain-objects.ts'
-import { plainPorts } from '../server/plain-ports.ts'
+import { type Answer, createDnsServer, type DnsServer, type Listener } from '../server/dns-server.ts'
+import { applyToSink, fillSink, isOfResource } from '../server/plain-objects.ts'
+import { applyObject, isWatched, plainPorts, watchedObjects } from '../server/plain-ports.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
 import { upstreamReply } from '../wire/upstream-reply.ts'
@@ -23,21 +23,27 @@ import { encodeReply } from '../wire/writer.ts'
 import { type CaseServer, type CaseServerBench, questionBytes } from './case-server.ts'
 import { readReply, type SeenReply } from './compare-reply.ts'
 import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from './dns-case.ts'
-import { fillIndex, type IndexWatch, type ObjectChange, updateIndexes, updateSinks } from './feed-watches.ts'
 
 /** The values of the Corefile placeholders `{{port}}` and `{{port2}}`. */
 const listenerPorts = { port: 53, port2: 5353 }
 
-/** Creates a bench whose servers run in this process, as a library rather than a daemon, with a simulated clock. */
+/** Creates a bench whose servers run in this process, with a simulated clock. */
 export function createLibraryBench(): CaseServerBench {
-  return { start: async (dnsCase) => startInProcessServer(dnsCase), close: async () => {} }
+  return { start: async (dnsCase) => startLibrary(dnsCase), close: async () => {} }
 }
 
-function startInProcessServer(dnsCase: DnsCase): CaseServer {
+/** The watch of one kubernetes plugin: which objects it wants, and the index of DNS names that they are fed into. */
+interface IndexWatch {
+  readonly request: WatchRequest
+  readonly index: ZoneIndex
+}
+
+function startLibrary(dnsCase: DnsCase): CaseServer {
   const objects = new Map<string, KubeObject>(dnsCase.cluster.map((object) => [idOf(object), object]))
-  // The watches that the plugins start: those of the kubernetes plugin, and those of other plugins.
-  const indexWatches: IndexWatch[] = []
-  const resourceBySink = new Map<ObjectSink, WatchedResource>()
+  // The kubernetes plugin receives objects through a zone index, which `watches` records. Other plugins receive them
+  // through an `ObjectSink`, which `sinks` maps to the resource that it watches.
+  const watches: IndexWatch[] = []
+  const sinks = new Map<ObjectSink, WatchedResource>()
   // The simulated clock starts at an arbitrary time, and advances only when a step changes the objects.
   const clock = { nowMs: 1_700_000_000_000 }
   const corefile = fillCorefile(dnsCase.corefile, { ...listenerPorts, kubeconfig: '/kubeconfig', dir: '/case' })
@@ -61,13 +67,13 @@ function startInProcessServer(dnsCase: DnsCase): CaseServer {
     }),
     nowMs: () => clock.nowMs,
     watchCluster: (request, index) => {
-      indexWatches.push({ request, index })
+      watches.push({ request, index })
       if (!dnsCase.noApiServer) fillIndex(request, index, objects.values(), clock.nowMs)
       return { close: () => {} }
     },
     watchObjects(resource, sink) {
-      resourceBySink.set(sink, resource)
-      if (!dnsCase.noApiServer) simulateInitialList(resource, sink, snapshotOf(objects.values()), objects.values())
+      sinks.set(sink, resource)
+      if (!dnsCase.noApiServer) fillSink(resource, sink, snapshotOf(objects.values()), objects.values())
       return { close: () => {} }
     },
     exchange: async (upstream, query) => exchangeInProcess(listenerAt(upstream.port), query),
@@ -78,17 +84,33 @@ function startInProcessServer(dnsCase: DnsCase): CaseServer {
     async change(step) {
       // SOA serials are timestamps in seconds, so time must pass for a change to increase the serial.
       clock.nowMs += 3000
-      for (const change of applyStepToObjects(step, objects)) {
-        updateSinks(resourceBySink, change)
-        updateIndexes(indexWatches, change, clock.nowMs)
+      for (const change of changesOf(step, objects)) {
+        updateSinks(sinks, change)
+        updateIndexes(watches, change, clock.nowMs)
       }
     },
     close: async () => server?.close(),
   }
 }
 
+function fillIndex(request: WatchRequest, index: ZoneIndex, objects: Iterable<KubeObject>, nowMs: number): void {
+  for (const [kind, object] of watchedObjects(snapshotOf(objects), request)) {
+    const { namespace = '', name = '' } = object.metadata ?? {}
+    index.apply({ kind, namespace, name, object }, nowMs)
+  }
+  index.markSynced()
+}
+
+/** A created or updated object or, without `object`, a deletion. */
+interface ObjectChange {
+  readonly kind: string
+  readonly namespace: string
+  readonly name: string
+  readonly object?: KubeObject
+}
+
 /** Applies a step to `objects`, and yields each change. */
-function* applyStepToObjects(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
+function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
   for (const { kind, namespace = '', name } of step.delete ?? []) {
     objects.delete(`${kind} ${objectKey(namespace, name)}`)
     yield { kind, namespace, name }
@@ -98,6 +120,32 @@ function* applyStepToObjects(step: DnsCaseStep, objects: Map<string, KubeObject>
     const { namespace = '', name = '' } = object.metadata ?? {}
     yield { kind: object.kind ?? '', namespace, name, object }
   }
+}
+
+function updateSinks(sinks: ReadonlyMap<ObjectSink, WatchedResource>, change: ObjectChange): void {
+  const { kind, namespace, name, object } = change
+  for (const [sink, resource] of sinks) {
+    if (isOfResource(resource, object ?? { kind })) applyToSink(resource, sink, objectKey(namespace, name), object)
+  }
+}
+
+function updateIndexes(watches: readonly IndexWatch[], change: ObjectChange, nowMs: number): void {
+  const { kind, namespace, name, object } = change
+  for (const { request, index } of watches) {
+    for (const watchedKind of watchedKindsOf(kind)) {
+      // An object that the watch does not select is applied as a deletion, because it may have been selected before.
+      const isSelected = object !== undefined && isWatched(request, watchedKind, object)
+      applyObject(index, request, watchedKind, isSelected ? { namespace, name, object } : { namespace, name }, nowMs)
+    }
+  }
+}
+
+/** Returns the kinds under which the kubernetes plugin may index an object of this Kubernetes kind. */
+function watchedKindsOf(kind: string): readonly WatchedKind[] {
+  // An `ImportedSlice` is an EndpointSlice of a multicluster ServiceImport. `isWatched` tells the two apart by labels.
+  if (kind === 'EndpointSlice') return ['EndpointSlice', 'ImportedSlice']
+  const indexedKinds: readonly string[] = ['Service', 'Namespace', 'Pod', 'ServiceImport']
+  return indexedKinds.includes(kind) ? [kind as WatchedKind] : []
 }
 
 /**
@@ -125,8 +173,8 @@ async function queryListener(
   const out = new Uint8Array(65_535)
   const family = client.address.includes(':') ? 6 : 4
   // The number of bytes written to `out`, if the fast path has a response.
-  const fastPathLength = preEncoded.answer(bytes, bytes.length, { isDatagram: transport === 'udp', family }, out)
-  if (fastPathLength > 0) return readReply([out.subarray(0, fastPathLength)])
+  const length = preEncoded.answer(bytes, bytes.length, { isDatagram: transport === 'udp', family }, out)
+  if (length > 0) return readReply([out.subarray(0, length)])
   return messages.length === 0 ? undefined : readReply(messages)
 }
 

@@ -8,7 +8,7 @@ import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
 import { checkExpectBlock } from '@kubewire/kube-model/internal'
 import type { CaseServer, CaseServerBench } from './case-server.ts'
 import { compareReply, type SeenReply, serialOf } from './compare-reply.ts'
-import { type DnsCaseQuery, expectedReplyKeys, readDnsCase } from './dns-case.ts'
+import { type DnsCaseQuery, expectKeys, readDnsCase } from './dns-case.ts'
 
 /**
  * Runs a case file on a new server from `bench`, and returns one result for each query. If the server does not start,
@@ -34,14 +34,12 @@ export async function runDnsCase(
   try {
     // A query can expect the SOA serial to have increased or stayed the same since the last reply to the same question.
     // This map holds those last serials by `q`, the question in the form `NAME TYPE`.
-    const lastSerialByQuery = new Map<string, number | undefined>()
-    const results = await runQueries(server, dnsCase.queries, '', lastSerialByQuery)
+    const serials = new Map<string, number | undefined>()
+    const results = await runQueries(server, dnsCase.queries, '', serials)
     for (const [stepIndex, step] of dnsCase.steps.entries()) {
-      await bench.live?.pause(liveStepTiming.pauseBeforeChangeMs)
+      await bench.live?.pause(stepTimes.pauseBeforeChangeMs)
       await server.change(step)
-      results.push(
-        ...(await runStepQueries(bench, server, step.queries ?? [], `steps[${stepIndex}].`, lastSerialByQuery)),
-      )
+      results.push(...(await runStepQueries(bench, server, step.queries ?? [], `steps[${stepIndex}].`, serials)))
     }
     return results
   } finally {
@@ -50,7 +48,7 @@ export async function runDnsCase(
 }
 
 /** The timing of a step on a real server. */
-const liveStepTiming = {
+const stepTimes = {
   /** A SOA serial is the time of the last change in seconds, so a change within the same second would not raise it. */
   pauseBeforeChangeMs: 1100,
   firstQueryDelayMs: 1000,
@@ -64,36 +62,36 @@ async function runStepQueries(
   bench: CaseServerBench,
   server: CaseServer,
   queries: readonly DnsCaseQuery[],
-  labelPrefix: string,
-  lastSerialByQuery: Map<string, number | undefined>,
+  prefix: string,
+  serials: Map<string, number | undefined>,
 ): Promise<ProbeResult[]> {
   const { live } = bench
   const beginMs = live?.nowMs() ?? 0
-  await live?.pause(liveStepTiming.firstQueryDelayMs)
+  await live?.pause(stepTimes.firstQueryDelayMs)
   for (;;) {
     // Each attempt works on a copy, so that a retry still compares with the serials from before the change.
-    const attemptSerials = new Map(lastSerialByQuery)
-    const results = await runQueries(server, queries, labelPrefix, attemptSerials)
+    const attemptSerials = new Map(serials)
+    const results = await runQueries(server, queries, prefix, attemptSerials)
     const isAsExpected = results.every((result) => result.outcome === 'passed')
-    const canRetry = live !== undefined && live.nowMs() - beginMs <= liveStepTiming.retryDeadlineMs
+    const canRetry = live !== undefined && live.nowMs() - beginMs <= stepTimes.retryDeadlineMs
     if (isAsExpected || !canRetry) {
-      for (const [key, value] of attemptSerials) lastSerialByQuery.set(key, value)
+      for (const [key, value] of attemptSerials) serials.set(key, value)
       return results
     }
-    await live.pause(liveStepTiming.retryIntervalMs)
+    await live.pause(stepTimes.retryIntervalMs)
   }
 }
 
-/** Sends the queries in order. `labelPrefix` starts their labels, and is empty or a step's path such as `steps[0].`. */
+/** Sends the queries in order. `prefix` starts their labels, and is empty or a step's path such as `steps[0].`. */
 async function runQueries(
   server: CaseServer,
   queries: readonly DnsCaseQuery[],
-  labelPrefix: string,
-  lastSerialByQuery: Map<string, number | undefined>,
+  prefix: string,
+  serials: Map<string, number | undefined>,
 ): Promise<ProbeResult[]> {
   const results: ProbeResult[] = []
   for (const [i, query] of queries.entries()) {
-    results.push(await runQuery(server, query, `${labelPrefix}queries[${i}]`, lastSerialByQuery))
+    results.push(await runQuery(server, query, `${prefix}queries[${i}]`, serials))
   }
   return results
 }
@@ -102,11 +100,11 @@ async function runQuery(
   server: CaseServer,
   query: DnsCaseQuery,
   queryPath: string,
-  lastSerialByQuery: Map<string, number | undefined>,
+  serials: Map<string, number | undefined>,
 ): Promise<ProbeResult> {
   const label = `${queryPath} ${query.q}${query.transport === 'tcp' ? ' over tcp' : ''}`
   // A malformed `expect`, such as one with only unknown keys, fails without sending the query.
-  const problem = checkExpectBlock(query.expect, expectedReplyKeys)
+  const problem = checkExpectBlock(query.expect, expectKeys)
   if (problem !== undefined) return { probe: label, outcome: 'failed', detail: problem }
   let reply: SeenReply | undefined
   try {
@@ -119,24 +117,16 @@ async function runQuery(
     }
   }
   const serial = serialOf(reply)
-  const differences = [
-    ...compareReply(query.expect, reply),
-    ...compareSerial(query, lastSerialByQuery.get(query.q), serial),
-  ]
-  lastSerialByQuery.set(query.q, serial)
+  const differences = [...compareReply(query.expect, reply), ...compareSerial(query, serials.get(query.q), serial)]
+  serials.set(query.q, serial)
   if (differences.length === 0) return { probe: label, outcome: 'passed' }
   return { probe: label, outcome: 'failed', detail: differences.join('; ') }
 }
 
-function compareSerial(
-  query: DnsCaseQuery,
-  previousSerial: number | undefined,
-  currentSerial: number | undefined,
-): string[] {
+function compareSerial(query: DnsCaseQuery, before: number | undefined, now: number | undefined): string[] {
   const wanted = query.expect.serial
   if (wanted === undefined) return []
-  if (previousSerial === undefined) return ['serial: no earlier reply to this query has one to compare with']
-  const isAsExpected =
-    wanted === 'same' ? currentSerial === previousSerial : currentSerial !== undefined && currentSerial > previousSerial
-  return isAsExpected ? [] : [`serial: expected ${wanted}, was ${previousSerial} and is ${currentSerial}`]
+  if (before === undefined) return ['serial: no earlier reply to this query has one to compare with']
+  const isAsExpected = wanted === 'same' ? now === before : now !== undefined && now > before
+  return isAsExpected ? [] : [`serial: expected ${wanted}, was ${before} and is ${now}`]
 }

@@ -2,14 +2,9 @@
 // runs synchronously unless a plugin returns a promise, so its result is `Eventually<Outcome>`: a value or a promise.
 //
 // A plugin can pass a query on in two ways. It returns the outcome `next` if it has nothing more to do, or it calls
-// `context.next` to get the outcome of the later plugins, which it may then edit. For example, with the plugins
-// `cache` and `forward`, and a query that is not cached:
-//
-//   1. `runFrom(0)` calls `cache`, which calls `context.next`.
-//   2. That is `runFrom(1)`, which calls `forward`. Its reply is recorded as the answer, and returned to `cache`.
-//   3. `cache` stores the reply and returns it as the outcome of the chain.
+// `context.next` to get the outcome of the later plugins, which it may then edit.
 
-import { type Eventually, failOutcome, type Outcome } from '../message/outcome.ts'
+import { type Eventually, failed, type Outcome } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import type { Context, Plugin } from './plugin.ts'
@@ -40,28 +35,33 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
   const runFrom = (index: number, query: Query, context: ChainContext): Eventually<Outcome> => {
     const handler = handlers[index]
     if (handler === undefined)
-      return failOutcome(rcode.SERVFAIL, `plugin/${handlers.at(-1)?.name ?? 'server'}: no next plugin found`)
+      return failed(rcode.SERVFAIL, `plugin/${handlers.at(-1)?.name ?? 'server'}: no next plugin found`)
     context.observe?.enter(handler.name, query)
     // Implements `context.next`. Later plugins may return "encoded" records, which are still in DNS wire format, only
     // if this plugin can handle them.
     const callLaterPlugins = (nextQuery: Query): Eventually<Outcome> =>
-      runFrom(index + 1, nextQuery, handler.plugin.acceptsEncoded ? context : requiringDecodedRecords(context))
-    const pluginContext = buildPluginContext(context, callLaterPlugins, index + 1 < handlers.length)
-    const outcome = handler.plugin.handle?.(query, pluginContext) ?? failOutcome(rcode.SERVFAIL)
-    if (!(outcome instanceof Promise)) return handlePluginOutcome(index, query, context, outcome)
-    // A wrapper always returns the outcome of `context.next`, possibly edited. The plugin that answered has then
-    // already been recorded, so only an observer needs the `then` below. Omitting it saves memory while a forwarded
-    // query waits.
+      runFrom(index + 1, nextQuery, handler.plugin.acceptsEncoded ? context : withoutEncoded(context))
+    const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
+    const pluginContext: Context = {
+      next: callLaterPlugins,
+      hasNext: index + 1 < handlers.length,
+      acceptsEncoded,
+      isObserved: context.observe !== undefined,
+      lookup,
+      server,
+      metadata,
+      answeredBy,
+    }
+    const outcome = handler.plugin.handle?.(query, pluginContext) ?? failed(rcode.SERVFAIL)
+    if (!(outcome instanceof Promise)) return afterPlugin(index, query, context, outcome)
+    // A plugin with `isWrapper` always calls `context.next` and returns that outcome, possibly edited. `afterPlugin`
+    // has then already run for the plugin that answered, and only an observer needs it to run again. Omitting the
+    // `then` saves memory while a forwarded query waits.
     if (handler.plugin.isWrapper && context.observe === undefined) return outcome
-    return outcome.then((value) => handlePluginOutcome(index, query, context, value))
+    return outcome.then((value) => afterPlugin(index, query, context, value))
   }
   // Handles the outcome of a plugin. The outcome `next` continues with the following plugin.
-  const handlePluginOutcome = (
-    index: number,
-    query: Query,
-    context: ChainContext,
-    outcome: Outcome,
-  ): Eventually<Outcome> => {
+  const afterPlugin = (index: number, query: Query, context: ChainContext, outcome: Outcome): Eventually<Outcome> => {
     const { name } = handlers[index] as NamedPlugin
     context.observe?.leave(name, outcome)
     if (outcome.kind === 'next') return runFrom(index + 1, query, context)
@@ -72,15 +72,8 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
   return (query, context) => runFrom(0, query, context)
 }
 
-/** Returns the context that one plugin's `handle` receives. */
-function buildPluginContext(context: ChainContext, next: Context['next'], hasNext: boolean): Context {
-  const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
-  const isObserved = context.observe !== undefined
-  return { next, hasNext, acceptsEncoded, isObserved, lookup, server, metadata, answeredBy }
-}
-
 /** Returns a context in which plugins must return decoded records. */
-function requiringDecodedRecords(context: ChainContext): ChainContext {
+function withoutEncoded(context: ChainContext): ChainContext {
   return context.acceptsEncoded ? { ...context, acceptsEncoded: false } : context
 }
 

@@ -4,9 +4,9 @@
 // The server can store the bytes of a response ("pre-encode" it), and resend them without running any plugin. It
 // stores one response for the ancestor, so the cache plugin need not store one for each name.
 
-import { lastLabelsBelowZone } from '../kube/eviction-keys.ts'
-import { isMulticlusterZone, isNamespaceExposed } from '../kube/zone-options.ts'
-import { longestMatchingZone, type Name } from '../message/name.ts'
+import { labelsInZone } from '../kube/eviction-keys.ts'
+import { isExposed, isMulticlusterZone } from '../kube/zone-options.ts'
+import { longestZone, type Name } from '../message/name.ts'
 import { rrType } from '../message/record-types.ts'
 import type { ServerFacts } from './plugin.ts'
 
@@ -14,7 +14,7 @@ import type { ServerFacts } from './plugin.ts'
  * Describes a kubernetes plugin whose responses may be pre-encoded: its `index` of Namespaces and Services, its
  * `options`, the `zones` that may be pre-encoded, and the other plugins that such a response bypasses (`skipped`).
  */
-export type ClusterAnswerSource = NonNullable<ServerFacts['hot']>
+export type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
  * For an A or AAAA query, returns an ancestor of the lower-case `name` that does not exist, provided that all such
@@ -22,10 +22,10 @@ export type ClusterAnswerSource = NonNullable<ServerFacts['hot']>
  * `www.example.com.svc.cluster.local.` gives `com.svc.cluster.local.` if there is no namespace `com`. A few such
  * ancestors cover all search-list expansions of external names.
  */
-export function findCoveringAncestor(name: Name, type: number, source: ClusterAnswerSource): Name | undefined {
+export function coveringAncestorOf(name: Name, type: number, source: ClusterSource): Name | undefined {
   const isAddressQuery = type === rrType.A || type === rrType.AAAA
   if (!isAddressQuery || !source.index.hasSynced()) return undefined
-  const ancestor = findNonexistentAncestor(name, source)
+  const ancestor = absentAncestorOf(name, source)
   if (ancestor === undefined || ancestor === name) return undefined
   // One response can cover all names below the ancestor only if no bypassed plugin treats some of them specially, as a
   // `rewrite` rule might.
@@ -34,29 +34,26 @@ export function findCoveringAncestor(name: Name, type: number, source: ClusterAn
 }
 
 /** Returns the zone of a lower-case name, if responses for that zone may be pre-encoded. */
-export function preEncodedZoneOf(
-  name: Name,
-  { options, zones: preEncodedZones }: ClusterAnswerSource,
-): Name | undefined {
-  const zone = longestMatchingZone(options.zones, name)
+export function preEncodedZoneOf(name: Name, { options, zones: preEncodedZones }: ClusterSource): Name | undefined {
+  const zone = longestZone(options.zones, name)
   if (zone === undefined || isMulticlusterZone(options, zone)) return undefined
   return preEncodedZones.includes(zone) ? zone : undefined
 }
 
 /** Returns the shortest ancestor of `name`, or `name` itself, that is known not to exist in the cluster. */
-function findNonexistentAncestor(name: Name, source: ClusterAnswerSource): Name | undefined {
+function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   const { options, index } = source
   const zone = preEncodedZoneOf(name, source)
   // The checks below assume names of the form `SERVICE.NAMESPACE.svc.ZONE`, which reverse names do not have.
   if (zone === undefined || zone === '.' || name.endsWith('.arpa.')) return undefined
   // The labels are listed from right to left: `web.prod.svc.ZONE` gives `svc`, `prod`, `web`.
-  const [kindLabel, namespace, service] = lastLabelsBelowZone(name, zone)
+  const [kindLabel, namespace, service] = labelsInZone(name, zone)
   // `ns.dns.ZONE` is the zone's name server, and names under `pod` are derived from IP addresses, so either may exist.
   if (kindLabel === undefined || kindLabel === 'dns' || kindLabel === 'pod') return undefined
   if (kindLabel !== 'svc') return `${kindLabel}.${zone}`
   if (namespace === undefined) return undefined
   // A namespace is exposed if it exists and the plugin's `namespaces` setting allows it.
-  if (!isNamespaceExposed(index, options, namespace)) return `${namespace}.svc.${zone}`
+  if (!isExposed(index, options, namespace)) return `${namespace}.svc.${zone}`
   if (service === undefined || index.service(namespace, service) !== undefined) return undefined
   return `${service}.${namespace}.svc.${zone}`
 }

@@ -74,7 +74,23 @@ export interface PluginDefinition<C> {
 /**
  * Declares a built-in plugin. It returns its argument, and exists only to infer the type of the configuration.
  *
- * A custom plugin uses the simpler `definePlugin` that the package exports (extension/define-plugin.ts).
+ * The example does not call this function. It shows a custom plugin, which is declared with the simpler function of the
+ * same name that the package exports (extension/define-plugin.ts).
+ *
+ * @example
+ * ```ts
+ * import { definePlugin, pluginKit as dns } from '@kubewire/dns-core'
+ *
+ * const mail = definePlugin({
+ *   name: 'mail',
+ *   create: () => ({
+ *     handle({ name, type }) {
+ *       if (type !== dns.rrType.MX) return dns.next
+ *       return dns.reply({ answers: [{ name, type: 'MX', ttl: 30, data: { exchange: 'mail.example.org' } }] })
+ *     },
+ *   }),
+ * })
+ * ```
  */
 export function definePlugin<C>(definition: PluginDefinition<C>): PluginDefinition<C> {
   return definition

@@ -43,6 +43,11 @@ export interface Plugin {
   /** Lets the plugin find the others of its server block, in chain order. It is called once, after all are created. */
   join?(plugins: readonly { readonly name: string; readonly plugin: Plugin }[]): void
   /**
+   * Whether the plugin leaves the answers of later plugins unchanged apart from their order, so that pre-encoded
+   * responses may bypass it. If this is a function, it is called for each zone of the kubernetes plugin.
+   */
+  readonly isTransparent?: boolean | ((zone: Name) => boolean)
+  /**
    * Whether `handle` always calls `context.next` and returns its outcome, possibly edited. The chain then need not
    * process that outcome again, which saves a promise for each waiting query.
    */
@@ -52,17 +57,6 @@ export interface Plugin {
    * change the question.
    */
   readonly acceptsEncoded?: boolean
-  /** The state of the Kubernetes objects from which the plugin answers, if it watches any (`Ports.watchObjects`). */
-  readonly inputs?: ClusterInputs
-  close?(): void
-
-  // The remaining members say when a pre-encoded response may bypass this plugin.
-
-  /**
-   * Whether the plugin leaves the answers of later plugins unchanged apart from their order, so that pre-encoded
-   * responses may bypass it. If this is a function, it is called for each zone of the kubernetes plugin.
-   */
-  readonly isTransparent?: boolean | ((zone: Name) => boolean)
   /**
    * For a plugin that is not transparent: reports whether queries with this name and type pass through unchanged for
    * every client.
@@ -81,6 +75,9 @@ export interface Plugin {
    * For a plugin that only logs: returns the function to call each time this reply is resent without running the chain.
    */
   loggerFor?(query: Query, reply: Reply): QueryLogger | undefined
+  /** Present if the plugin watches Kubernetes objects through `Ports.watchObjects` and answers from them. */
+  readonly inputs?: ClusterInputs
+  close?(): void
 }
 
 /** The state of the objects that a plugin reads. */

@@ -5,7 +5,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import type { BlockFacts } from '../corefile/directive.ts'
 import type { WatchedResource, WatchRequest } from '../kube/cluster-view.ts'
 import type { ZoneIndex } from '../kube/zone-index.ts'
-import type { ByteBudget } from '../limits/byte-budget.ts'
+import type { ByteBudget } from '../limits/memory-limits.ts'
 import type { Name } from '../message/name.ts'
 import type { Query } from '../message/query.ts'
 import type { Reply } from '../message/reply.ts'
@@ -77,49 +77,28 @@ export interface MetricsPort {
 
 /** All I/O that plugins use: the clock, timers, files, logs, metrics, upstreams and the API server. */
 export interface Ports {
-  // Time and randomness
-
   /** Returns milliseconds since the epoch from a monotonic clock, which measures TTLs and timeouts. */
   nowMs(): number
   /** Returns the system time, for dates. The default is `nowMs`. */
   wallMs?(): number
-  /** Calls back after a delay; the returned function cancels. */
-  schedule(delayMs: number, callback: () => void): () => void
   /** Returns a random number x with 0 ≤ x < 1. */
   random(): number
   /**
    * Like `random`, but cryptographically secure, for values that a client must not predict. The default is `random`.
    */
   secureRandom?(): number
-
-  // Logs and metrics
-
   log(level: 'debug' | 'info' | 'warning' | 'error', message: string): void
   /** Present when the log is structured: writes a query log line with its fields. */
   logQuery?(message: string, fields: { readonly [name: string]: string | number | boolean | null }): void
   readonly metrics: MetricsPort
-  /**
-   * Updates the metrics after a plugin has queried its own server, for example to resolve a CNAME target. `facts` has
-   * the metric labels: the listener, zone and view.
-   */
-  askedItself?(
-    query: Query,
-    facts: ServerFacts,
-    answer: { readonly reply?: Reply; readonly plugin: string },
-    durationMs: number,
-  ): void
-  /** Exits the process with a message. Only the `loop` plugin calls it. */
-  fatal(message: string): void
-
-  // Memory limits
-
   /** The memory limit of each `cache` plugin. If absent, only its configured capacity applies. */
   readonly cacheBytes?: number
   /** The memory budget for queries that wait for an upstream. If absent, only `max_concurrent` applies. */
   readonly pendingQueries?: ByteBudget
-
-  // Files
-
+  /** Returns the addresses of a network interface named in `bind`, or `undefined` if it does not exist. */
+  interfaceAddresses?(name: string): readonly string[] | undefined
+  /** Calls back after a delay; the returned function cancels. */
+  schedule(delayMs: number, callback: () => void): () => void
   /** Returns the text of a file, or `undefined` if it cannot be read. */
   readFile(path: string): string | undefined
   /** Returns the bytes of a file. It is preferred for zone files, which need not be UTF-8. */
@@ -133,9 +112,6 @@ export interface Ports {
   fileStamp(path: string): string | undefined
   /** Returns the paths of the files below a directory, relative to that directory. */
   listDirectory(path: string): readonly string[]
-
-  // Kubernetes objects
-
   /** Feeds the objects of a cluster into the index from which the kubernetes plugin answers, until closed. */
   watchCluster(request: WatchRequest, index: ZoneIndex): { close(): void }
   /**
@@ -150,11 +126,6 @@ export interface Ports {
     sink: ObjectSink,
     reader: { readonly name: string; readonly block: BlockFacts },
   ): { close(): void }
-
-  // Network
-
-  /** Returns the addresses of a network interface named in `bind`, or `undefined` if it does not exist. */
-  interfaceAddresses?(name: string): readonly string[] | undefined
   /** Returns the addresses of a host name that was resolved before the plugins were created. The list may be empty. */
   hostAddresses(host: string): readonly string[]
   /**
@@ -175,4 +146,16 @@ export interface Ports {
   /** Returns the addresses of the server's interfaces, except loopback. */
   localAddresses(): readonly string[]
   hostName(): string
+  /**
+   * Updates the metrics after a plugin has queried its own server, for example to resolve a CNAME target. `facts` has
+   * the metric labels: the listener, zone and view.
+   */
+  askedItself?(
+    query: Query,
+    facts: ServerFacts,
+    answer: { readonly reply?: Reply; readonly plugin: string },
+    durationMs: number,
+  ): void
+  /** Exits the process with a message. Only the `loop` plugin calls it. */
+  fatal(message: string): void
 }

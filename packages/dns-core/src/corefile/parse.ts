@@ -5,7 +5,7 @@ import type { Problem } from '@kubewire/kube-model'
 import { corefileProblem } from './corefile-problem.ts'
 import type { CorefileBlock, Directive, DirectiveToken } from './directive.ts'
 import { expandImports, type ImportFiles } from './expand-imports.ts'
-import { type CorefileToken, expandEnvironment, lexCorefile } from './lex.ts'
+import { expandEnvironment, lexCorefile, type Token } from './lex.ts'
 
 /** A parsed Corefile: its server blocks and syntax problems. */
 export interface Corefile {
@@ -36,17 +36,17 @@ export function parseCorefile(
   const tokens = expanded.map((token) => ({ ...token, text: expandEnvironment(token.text, surroundings.environment) }))
   const reader = new TokenReader(tokens, problems)
   const blocks: CorefileBlock[] = []
-  while (problems.length === 0 && !reader.isAtEnd()) blocks.push(readServerBlock(reader))
+  while (problems.length === 0 && !reader.isAtEnd()) blocks.push(readBlock(reader))
   return { blocks: blocks.filter((block) => block.keys.length > 0), problems }
 }
 
 /** A cursor over the tokens of a Corefile. Only the first problem is recorded, and `isAtEnd` is true from then on. */
 class TokenReader {
   private at = 0
-  private readonly tokens: readonly CorefileToken[]
+  private readonly tokens: readonly Token[]
   private readonly problems: Problem[]
 
-  constructor(tokens: readonly CorefileToken[], problems: Problem[]) {
+  constructor(tokens: readonly Token[], problems: Problem[]) {
     this.tokens = tokens
     this.problems = problems
   }
@@ -55,11 +55,11 @@ class TokenReader {
     return this.at >= this.tokens.length || this.problems.length > 0
   }
 
-  peek(): CorefileToken | undefined {
+  peek(): Token | undefined {
     return this.tokens[this.at]
   }
 
-  take(): CorefileToken | undefined {
+  take(): Token | undefined {
     return this.tokens[this.at++]
   }
 
@@ -74,7 +74,7 @@ class TokenReader {
 }
 
 /** Reads a server block: its addresses, such as `example.org:53`, which CoreDNS calls keys, and then its directives. */
-function readServerBlock(reader: TokenReader): CorefileBlock {
+function readBlock(reader: TokenReader): CorefileBlock {
   const keys: DirectiveToken[] = []
   let endsWithComma = false
   while (!reader.isAtEnd()) {

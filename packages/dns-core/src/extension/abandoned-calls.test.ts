@@ -9,13 +9,13 @@ it.each([
   (budget, expected) => {
     const abandoned = new AbandonedCalls(budget)
     const calls = []
-    while (calls.length <= budget && abandoned.allowsCallFor('other.')) {
+    while (calls.length <= budget && abandoned.admits('other.')) {
       const call = { name: `domain-${calls.length}.` }
       abandoned.add(call, call.name)
       calls.push(call)
     }
     expect(calls.length).toBe(expected)
-    abandoned.remove(calls[0], calls[0].name)
-    expect(abandoned.allowsCallFor('other.')).toBe(true)
+    abandoned.settle(calls[0], calls[0].name)
+    expect(abandoned.admits('other.')).toBe(true)
   },
 )

@@ -7,66 +7,64 @@ import { foldName, labelsOf, type Name } from '../message/name.ts'
 /**
  * Each call is counted in four groups, named by the last `labelCount` labels of its query name. A call for
  * `www.example.com` counts for that name, for `example.com`, for `com`, and for all names together. A group is full
- * when it holds its `shareOfLimit`.
+ * when it holds `share` of the limit.
  */
-const groupLevels = [
-  { labelCount: Number.POSITIVE_INFINITY, shareOfLimit: 1 / 8 },
-  { labelCount: 2, shareOfLimit: 1 / 4 },
-  { labelCount: 1, shareOfLimit: 1 / 2 },
-  { labelCount: 0, shareOfLimit: 1 },
+const groups = [
+  { labelCount: Number.POSITIVE_INFINITY, share: 1 / 8 },
+  { labelCount: 2, share: 1 / 4 },
+  { labelCount: 1, share: 1 / 2 },
+  { labelCount: 0, share: 1 },
 ]
 
 /** Caps the limit passed to the constructor, which grows with the available memory and can be very large. */
-const maxAbandonedCalls = 4096
+const maxCalls = 4096
 
 /** The abandoned calls of one plugin. */
 export class AbandonedCalls {
   private readonly limit: number
   /** The number of abandoned calls in each group that has any. */
-  private readonly callCountByGroup = new Map<string, number>()
+  private readonly counts = new Map<string, number>()
   /** Stops counting a call once it is garbage-collected. Its promise will never settle, but no longer uses memory. */
   private readonly finalizer = new FinalizationRegistry<Name>((name) => this.adjustCounts(name, -1))
 
   constructor(limit: number) {
-    this.limit = Math.min(limit, maxAbandonedCalls)
+    this.limit = Math.min(limit, maxCalls)
   }
 
   /** Reports whether the plugin may still be called for this name, which requires that none of its groups is full. */
-  allowsCallFor(name: Name): boolean {
-    if (this.callCountByGroup.size === 0) return true
-    return groupsOf(name).every(
-      ({ key, shareOfLimit }) => (this.callCountByGroup.get(key) ?? 0) < this.limit * shareOfLimit,
-    )
+  admits(name: Name): boolean {
+    if (this.counts.size === 0) return true
+    return groupsOf(name).every(({ key, share }) => (this.counts.get(key) ?? 0) < this.limit * share)
   }
 
   /**
-   * Counts a call as abandoned, until `remove` is called or the `call` object is garbage-collected. The caller must
+   * Counts a call as abandoned, until `settle` is called or the `call` object is garbage-collected. The caller must
    * therefore keep `call` reachable from the plugin's promise, for example through a `then` callback.
    */
   add(call: object, name: Name): void {
     this.adjustCounts(name, 1)
-    // The third argument is the token with which `remove` unregisters the call.
+    // The third argument is the token with which `settle` unregisters the call.
     this.finalizer.register(call, name, call)
   }
 
   /** Stops counting a call. Does nothing if the call was never added. */
-  remove(call: object, name: Name): void {
+  settle(call: object, name: Name): void {
     if (this.finalizer.unregister(call)) this.adjustCounts(name, -1)
   }
 
   private adjustCounts(name: Name, change: number): void {
     for (const { key } of groupsOf(name)) {
-      const count = (this.callCountByGroup.get(key) ?? 0) + change
-      if (count === 0) this.callCountByGroup.delete(key)
-      else this.callCountByGroup.set(key, count)
+      const count = (this.counts.get(key) ?? 0) + change
+      if (count === 0) this.counts.delete(key)
+      else this.counts.set(key, count)
     }
   }
 }
 
-function groupsOf(name: Name): readonly { readonly key: string; readonly shareOfLimit: number }[] {
-  const labelsFromRoot = labelsOf(foldName(name)).toReversed()
-  return groupLevels.map(({ labelCount, shareOfLimit }) => ({
-    key: `${labelCount} ${labelsFromRoot.slice(0, labelCount).join('.')}`,
-    shareOfLimit,
+function groupsOf(name: Name): readonly { readonly key: string; readonly share: number }[] {
+  const fromRoot = labelsOf(foldName(name)).toReversed()
+  return groups.map(({ labelCount, share }) => ({
+    key: `${labelCount} ${fromRoot.slice(0, labelCount).join('.')}`,
+    share,
   }))
 }

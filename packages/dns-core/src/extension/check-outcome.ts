@@ -3,7 +3,7 @@
 
 import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
-import { drop, next, type Outcome, replyOutcome } from '../message/outcome.ts'
+import { drop, next, type Outcome, replied } from '../message/outcome.ts'
 import { queryOf } from '../message/query.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { rcode, rrType, typeName } from '../message/record-types.ts'
@@ -12,23 +12,23 @@ import { toDnsRecord } from '../packet/packet-record.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { encodeReply } from '../wire/writer.ts'
 
-const knownRcodes: readonly unknown[] = Object.values(rcode)
+const knownCodes: readonly unknown[] = Object.values(rcode)
 
 /**
  * Validates a plugin's result. A reply is returned as a deep copy, so the plugin cannot change it afterwards.
- * `relayedRcodes` lists the response codes that the plugin received from later plugins, which it may pass on even if
- * they are not in `knownRcodes`.
+ * `relayedCodes` lists the response codes that the plugin received from later plugins, which it may pass on even if
+ * they are not in `knownCodes`.
  *
  * @throws Error if the result is invalid
  */
-export function checkAndCopyOutcome(outcome: Outcome, relayedRcodes: readonly number[]): Outcome {
+export function checkOutcome(outcome: Outcome, relayedCodes: readonly number[]): Outcome {
   const checkCode = (code: number): void =>
-    check(knownRcodes.includes(code) || relayedRcodes.includes(code), 'a response code such as rcode.REFUSED', code)
-  const checkAndCopyReply = (reply: Reply): Reply => {
+    check(knownCodes.includes(code) || relayedCodes.includes(code), 'a response code such as rcode.REFUSED', code)
+  const checkReply = (reply: Reply): Reply => {
     checkCode(reply?.rcode)
     for (const section of ['answer', 'authority', 'additional'] as const)
       check(Array.isArray(reply[section]), `a list of records as ${section}`, reply[section])
-    return mapRecords(reply, checkAndCopyRecord)
+    return mapRecords(reply, checkRecord)
   }
   switch (outcome?.kind) {
     case 'next':
@@ -39,9 +39,9 @@ export function checkAndCopyOutcome(outcome: Outcome, relayedRcodes: readonly nu
       checkCode(outcome.rcode)
       return { ...outcome }
     case 'reply':
-      return replyOutcome(checkAndCopyReply(outcome.reply))
+      return replied(checkReply(outcome.reply))
     case 'stream':
-      return { kind: 'stream', replies: outcome.replies.map(checkAndCopyReply) }
+      return { kind: 'stream', replies: outcome.replies.map(checkReply) }
     default:
       throw new Error('expected handle to return reply(), fail(), next, drop or the result of context.next()')
   }
@@ -57,7 +57,7 @@ function copyData(data: RecordData): RecordData {
   return data.kind === 'text' ? { ...data, strings: [...data.strings] } : { ...data }
 }
 
-function checkAndCopyRecord(pluginRecord: DnsRecord): DnsRecord {
+function checkRecord(pluginRecord: DnsRecord): DnsRecord {
   // A plugin may also write records as the `dns-packet` library does. `toDnsRecord` converts those.
   const record = toDnsRecord(pluginRecord)
   check(typeof record?.data?.kind === 'string', 'a record, such as the result of addressRecord()', record)
@@ -118,7 +118,7 @@ function isAddressOfType(address: unknown, type: number): boolean {
 }
 
 /** The record types that normally use each kind of data. */
-const usualTypesByDataKind: { readonly [kind in RecordData['kind']]: readonly number[] } = {
+const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } = {
   address: [rrType.A, rrType.AAAA],
   name: [rrType.CNAME, rrType.PTR, rrType.NS, rrType.DNAME],
   text: [rrType.TXT, rrType.SPF, rrType.HINFO],
@@ -130,11 +130,11 @@ const usualTypesByDataKind: { readonly [kind in RecordData['kind']]: readonly nu
 }
 
 /**
- * Checks a record whose type is unusual for its kind of data, by encoding it in a dummy response and decoding that.
- * Such a record can be valid: a KX record, for example, has the same layout as MX, so it can use `mx` data.
+ * Checks a record whose type is not among the `usualTypes` of its data, by encoding it in a dummy response and decoding
+ * that. Such a record can be valid: a KX record, for example, has the same layout as MX, so it can use `mx` data.
  */
 function checkEncodable(record: DnsRecord): void {
-  if (usualTypesByDataKind[record.data.kind].includes(record.type)) return
+  if (usualTypes[record.data.kind].includes(record.type)) return
   const bytes = encodeReply(
     queryOf('.', record.type, { transport: 'tcp' }),
     authoritativeReply([{ ...record, name: '.' }]),
@@ -146,9 +146,9 @@ function checkName(name: unknown): void {
   check(typeof name === 'string' && isValidName(name) && !/[^ -~]/.test(name), 'a DNS name in ASCII', name)
 }
 
-/** Checks that each value is in the range of an unsigned field of `bits` bits. `fieldNames` names them in the error. */
-function checkNumbers(bits: number, fieldNames: string, ...values: readonly unknown[]): void {
-  for (const value of values) check(typeof value === 'number' && value >= 0 && value < 2 ** bits, fieldNames, value)
+/** Checks that each value is in the range of an unsigned field of `bits` bits. `what` names them in the error. */
+function checkNumbers(bits: number, what: string, ...values: readonly unknown[]): void {
+  for (const value of values) check(typeof value === 'number' && value >= 0 && value < 2 ** bits, what, value)
 }
 
 function checkStrings(strings: readonly unknown[]): void {

@@ -8,7 +8,7 @@ import type { Ports } from '../chain/ports.ts'
  *
  * @param onRejected - receives the rejection of an async callback. A synchronous exception is not caught here.
  */
-export function createPluginTimers(
+export function createOwnTimers(
   ports: Pick<Ports, 'schedule'>,
   onRejected: (cause: unknown) => void,
 ): Pick<Ports, 'schedule'> & { close(): void } {

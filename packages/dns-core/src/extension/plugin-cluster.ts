@@ -1,6 +1,7 @@
 // Stores and indexes the Kubernetes objects that a custom DNS plugin watches. The plugin lists the kinds in its `watch`
 // setting, defines indexes in its `create` function, and reads objects in `handle`, which answers a query.
-// start-plugin.ts creates one store for each plugin instance. An object's `id` is its `namespace/name`.
+// define-plugin.ts creates one store for each plugin instance. An object's `id` is its `namespace/name`, whereas a
+// "key" is a value that an index function returned for it.
 //
 // The DNS server caches responses and must drop them when they may be outdated. The store therefore notifies its
 // listeners when an object changes, but only if the plugin has read the kind or index that changed.
@@ -12,7 +13,6 @@ import { type KubeObject, objectKey } from '@kubewire/kube-model'
 import type { ClusterInputs } from '../chain/plugin.ts'
 import type { ObjectSink } from '../chain/ports.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
-import { type ObjectIndex, updateIndex } from './object-index.ts'
 
 /** The objects of the kinds in a plugin's `watch`. They are frozen, and follow the cluster. Read them in `handle`. */
 export interface PluginCluster {
@@ -34,7 +34,7 @@ export class NotSyncedError extends Error {}
 type StartWatch = (resource: WatchedResource, sink: ObjectSink) => { close(): void }
 
 /** The `PluginCluster` that a plugin sees, and the methods with which the server controls it. */
-export interface PluginObjectStore extends ClusterInputs {
+export interface PluginClusterReader extends ClusterInputs {
   readonly cluster: PluginCluster
   /** Starts the watches. Until then, indexes can be declared but nothing can be read. */
   start(watch: StartWatch): void
@@ -47,7 +47,7 @@ interface KindStore {
   readonly objects: Map<string, KubeObject>
   readonly indexes: ObjectIndex[]
   /** For a kind that is watched on demand: the IDs of the other kind's objects that satisfy `onlyFor.when`. */
-  readonly requiringObjectIds: Set<string>
+  readonly neededBy: Set<string>
   watch?: { close(): void } | undefined
   hasSynced: boolean
   /** Whether the server stays unready until the initial list of this kind has arrived. */
@@ -56,94 +56,81 @@ interface KindStore {
   wasRead: boolean
 }
 
-/** The state of one `PluginObjectStore`. */
-interface ObjectStoreState {
-  readonly stores: readonly KindStore[]
-  readonly listeners: (() => void)[]
-  readonly onError: (objectLabel: string, cause: unknown) => void
-  /** Set by `start`, after the plugin's `create` has returned. */
-  startWatch: StartWatch | undefined
+interface ObjectIndex {
+  readonly keysOf: (object: KubeObject) => readonly string[]
+  readonly keysByObject: Map<string, readonly string[]>
+  readonly objectsByKey: Map<string, Map<string, KubeObject>>
+  /** Whether the plugin has queried this index. If so, a change to an indexed object may affect its answers. */
+  wasRead: boolean
 }
 
 /**
  * Creates the store for one plugin. `onError` receives the exceptions of index functions, and the object is then
  * omitted from that index.
  */
-export function createPluginObjectStore(
+export function createClusterReader(
   resources: readonly WatchedResource[],
-  onError: (objectLabel: string, cause: unknown) => void,
-): PluginObjectStore {
-  const stores = resources.map(createKindStore)
-  const state: ObjectStoreState = { stores, listeners: [], onError, startWatch: undefined }
-  return {
-    cluster: createPluginCluster(state),
-    start(watch) {
-      state.startWatch = watch
-      for (const store of stores) {
-        if (!store.resource.onlyFor) store.watch = watch(store.resource, createSink(state, store))
+  onError: (where: string, cause: unknown) => void,
+): PluginClusterReader {
+  const stores = resources.map(
+    (resource): KindStore => ({
+      resource,
+      objects: new Map(),
+      indexes: [],
+      neededBy: new Set(),
+      hasSynced: false,
+      blocksReadiness: !resource.onlyFor,
+      wasRead: false,
+    }),
+  )
+  const listeners: (() => void)[] = []
+  // Set by `start`, after the plugin's `create` has returned.
+  let startWatch: StartWatch | undefined
+  const isReady = (): boolean => stores.every((store) => store.hasSynced || !store.blocksReadiness)
+  const storeOf = (kind: string): KindStore => {
+    const store = stores.find(({ resource }) => resource.kind === kind)
+    if (store === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(kind)}`)
+    return store
+  }
+  // Checks that a store can be read, and marks the store or index as read, so that its changes notify the listeners.
+  const beginRead = (store: KindStore, readTarget: KindStore | ObjectIndex = store): KindStore => {
+    if (startWatch === undefined) throw new Error('objects cannot be read in create; read them in handle')
+    readTarget.wasRead = true
+    if (!store.hasSynced) throw new NotSyncedError(`the ${store.resource.kind} objects have not been loaded`)
+    return store
+  }
+  const notify = (): void => {
+    for (const listener of listeners) listener()
+  }
+  // Starts or stops the watch of an `onlyFor` kind, depending on whether any object still requires it.
+  const updateOnDemandWatch = (store: KindStore): void => {
+    const isNeeded = store.neededBy.size > 0
+    const isWatching = store.watch !== undefined
+    if (isNeeded === isWatching) return
+    store.watch?.close()
+    // Delete the objects through the sink, so that the indexes and listeners follow.
+    for (const id of store.objects.keys()) sinkOf(store).apply(id, undefined)
+    // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
+    store.blocksReadiness = isNeeded && !isReady()
+    store.hasSynced = false
+    store.watch = isNeeded ? startWatch?.(store.resource, sinkOf(store)) : undefined
+  }
+  // Returns the callbacks through which a watch updates a store. `apply` without an object is a deletion.
+  const sinkOf = (store: KindStore): ObjectSink => ({
+    apply(id, object) {
+      if (object === undefined) store.objects.delete(id)
+      else store.objects.set(id, deepFreeze(object))
+      const report = (cause: unknown): void => onError(`${store.resource.kind} ${id}`, cause)
+      const affectedIndexes = store.indexes.filter((index) => updateIndex(index, id, object, report))
+      if (store.wasRead || affectedIndexes.some(({ wasRead }) => wasRead)) notify()
+      // This object may start or stop requiring a kind that is watched on demand.
+      for (const dependent of stores) {
+        if (dependent.resource.onlyFor?.kind !== store.resource.kind) continue
+        if (isNeededBy(dependent, object, report)) dependent.neededBy.add(id)
+        else dependent.neededBy.delete(id)
+        updateOnDemandWatch(dependent)
       }
     },
-    hasSynced: () => isReady(state),
-    onChange: (listener) => void state.listeners.push(listener),
-    close() {
-      for (const { watch } of stores) watch?.close()
-    },
-  }
-}
-
-function createKindStore(resource: WatchedResource): KindStore {
-  return {
-    resource,
-    objects: new Map(),
-    indexes: [],
-    requiringObjectIds: new Set(),
-    hasSynced: false,
-    blocksReadiness: !resource.onlyFor,
-    wasRead: false,
-  }
-}
-
-function isReady({ stores }: ObjectStoreState): boolean {
-  return stores.every((store) => store.hasSynced || !store.blocksReadiness)
-}
-
-/** Returns the functions with which the plugin reads the objects. */
-function createPluginCluster(state: ObjectStoreState): PluginCluster {
-  return {
-    get: <T>(kind: string, name: string, namespace?: string) =>
-      beginRead(state, storeOf(state, kind)).objects.get(objectKey(namespace, name)) as T | undefined,
-    list: <T>(kind: string) => [...beginRead(state, storeOf(state, kind)).objects.values()] as T[],
-    index<T>(kind: string, keysOf: (object: T) => readonly string[]) {
-      if (state.startWatch !== undefined) throw new Error('an index can only be made in create')
-      const store = storeOf(state, kind)
-      const index = { keysOf, keysByObject: new Map(), objectsByKey: new Map(), wasRead: false } as ObjectIndex
-      store.indexes.push(index)
-      return (key: string) => {
-        beginRead(state, store, index)
-        return [...(index.objectsByKey.get(key)?.values() ?? [])] as T[]
-      }
-    },
-  }
-}
-
-function storeOf({ stores }: ObjectStoreState, kind: string): KindStore {
-  const store = stores.find(({ resource }) => resource.kind === kind)
-  if (store === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(kind)}`)
-  return store
-}
-
-/** Checks that a store can be read, and marks the store or index as read, so that its changes notify the listeners. */
-function beginRead(state: ObjectStoreState, store: KindStore, readTarget: KindStore | ObjectIndex = store): KindStore {
-  if (state.startWatch === undefined) throw new Error('objects cannot be read in create; read them in handle')
-  readTarget.wasRead = true
-  if (!store.hasSynced) throw new NotSyncedError(`the ${store.resource.kind} objects have not been loaded`)
-  return store
-}
-
-/** Returns the callbacks through which a watch updates a store. */
-function createSink(state: ObjectStoreState, store: KindStore): ObjectSink {
-  return {
-    apply: (id, object) => applyWatchEvent(state, store, id, object),
     // An on-demand kind that cannot be listed does not keep the server unready.
     markFailed() {
       if (store.resource.onlyFor) store.blocksReadiness = false
@@ -151,56 +138,78 @@ function createSink(state: ObjectStoreState, store: KindStore): ObjectSink {
     markSynced() {
       if (store.hasSynced) return
       store.hasSynced = true
-      notifyListeners(state)
+      notify()
+    },
+  })
+  return {
+    cluster: {
+      get: <T>(kind: string, name: string, namespace?: string) =>
+        beginRead(storeOf(kind)).objects.get(objectKey(namespace, name)) as T | undefined,
+      list: <T>(kind: string) => [...beginRead(storeOf(kind)).objects.values()] as T[],
+      index<T>(kind: string, keysOf: (object: T) => readonly string[]) {
+        if (startWatch !== undefined) throw new Error('an index can only be made in create')
+        const store = storeOf(kind)
+        const index = { keysOf, keysByObject: new Map(), objectsByKey: new Map(), wasRead: false } as ObjectIndex
+        store.indexes.push(index)
+        return (key: string) => {
+          beginRead(store, index)
+          return [...(index.objectsByKey.get(key)?.values() ?? [])] as T[]
+        }
+      },
+    },
+    start(watch) {
+      startWatch = watch
+      for (const store of stores) if (!store.resource.onlyFor) store.watch = watch(store.resource, sinkOf(store))
+    },
+    hasSynced: isReady,
+    onChange: (listener) => void listeners.push(listener),
+    close() {
+      for (const { watch } of stores) watch?.close()
     },
   }
 }
 
-/** Stores an object, or deletes it if `object` is `undefined`. The indexes, listeners and on-demand watches follow. */
-function applyWatchEvent(state: ObjectStoreState, store: KindStore, id: string, object: KubeObject | undefined): void {
-  if (object === undefined) store.objects.delete(id)
-  else store.objects.set(id, deepFreeze(object))
-  const reportError = (cause: unknown): void => state.onError(`${store.resource.kind} ${id}`, cause)
-  const affectedIndexes = store.indexes.filter((index) => updateIndex(index, id, object, reportError))
-  if (store.wasRead || affectedIndexes.some(({ wasRead }) => wasRead)) notifyListeners(state)
-  // This object may start or stop requiring a kind that is watched on demand.
-  for (const onDemandStore of state.stores) {
-    if (onDemandStore.resource.onlyFor?.kind !== store.resource.kind) continue
-    if (isRequiredByObject(onDemandStore, object, reportError)) onDemandStore.requiringObjectIds.add(id)
-    else onDemandStore.requiringObjectIds.delete(id)
-    updateOnDemandWatch(state, onDemandStore)
-  }
-}
-
-function notifyListeners({ listeners }: ObjectStoreState): void {
-  for (const listener of listeners) listener()
-}
-
-/** Starts or stops the watch of an `onlyFor` kind, depending on whether any object still requires it. */
-function updateOnDemandWatch(state: ObjectStoreState, store: KindStore): void {
-  const isNeeded = store.requiringObjectIds.size > 0
-  const isWatching = store.watch !== undefined
-  if (isNeeded === isWatching) return
-  store.watch?.close()
-  for (const id of store.objects.keys()) applyWatchEvent(state, store, id, undefined)
-  // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
-  store.blocksReadiness = isNeeded && !isReady(state)
-  store.hasSynced = false
-  store.watch = isNeeded ? state.startWatch?.(store.resource, createSink(state, store)) : undefined
-}
-
 /** Reports whether `object` requires the on-demand kind of this store. An exception is reported, and counts as no. */
-function isRequiredByObject(
+function isNeededBy(
   { resource }: KindStore,
   object: KubeObject | undefined,
-  reportError: (cause: unknown) => void,
+  report: (cause: unknown) => void,
 ): boolean {
   try {
     return object !== undefined && resource.onlyFor?.when(object) === true
   } catch (cause) {
-    reportError(cause)
+    report(cause)
     return false
   }
+}
+
+/** Re-indexes one object, and reports whether it is or was in the index. */
+function updateIndex(
+  index: ObjectIndex,
+  id: string,
+  object: KubeObject | undefined,
+  report: (cause: unknown) => void,
+): boolean {
+  const { keysByObject, objectsByKey } = index
+  for (const key of keysByObject.get(id) ?? []) {
+    objectsByKey.get(key)?.delete(id)
+    if (objectsByKey.get(key)?.size === 0) objectsByKey.delete(key)
+  }
+  const wasIndexed = keysByObject.delete(id)
+  if (object === undefined) return wasIndexed
+  try {
+    // A plugin in plain JavaScript may return a single key, or nothing.
+    const keys = [index.keysOf(object) ?? []].flat()
+    if (keys.length > 0) keysByObject.set(id, keys)
+    for (const key of keys) {
+      const objects = objectsByKey.get(key) ?? new Map()
+      objects.set(id, object)
+      objectsByKey.set(key, objects)
+    }
+  } catch (cause) {
+    report(cause)
+  }
+  return wasIndexed || keysByObject.has(id)
 }
 
 /** Freezes an object recursively, because plugins share the objects, even across reloads of the Corefile. */

@@ -4,7 +4,7 @@
 
 import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, foldName, isUnder, type Name } from '../message/name.ts'
-import { drop, failOutcome, next, type Outcome, replyOutcome } from '../message/outcome.ts'
+import { drop, failed, next, type Outcome, replied } from '../message/outcome.ts'
 import { addressRecord, type DnsRecord, nameRecord, textRecord } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import { definePlugin } from './define-plugin.ts'
@@ -42,8 +42,8 @@ export interface PluginKit {
 /** The kit that an extension file receives. Import it to write a plugin in your own program. */
 export const pluginKit: PluginKit = {
   definePlugin,
-  reply: (parts) => replyOutcome(buildReply(parts ?? {})),
-  fail: failOutcome,
+  reply: (parts) => replied(buildReply(parts ?? {})),
+  fail: failed,
   next,
   drop,
   addressRecord(name, ttlSeconds, text) {
@@ -55,7 +55,7 @@ export const pluginKit: PluginKit = {
     nameRecord(absoluteName(name), type, ttlSeconds, absoluteName(target)),
   // `[strings].flat()` also accepts a single string, which a plugin in plain JavaScript may pass.
   textRecord: (name, ttlSeconds, strings) =>
-    textRecord(absoluteName(name), ttlSeconds, [strings].flat().flatMap(encodeCharacterStrings)),
+    textRecord(absoluteName(name), ttlSeconds, [strings].flat().flatMap(wireStrings)),
   isInZone: (name, zone) => isUnder(foldName(absoluteName(zone)), foldName(absoluteName(name))),
   rcode,
   rrType,
@@ -65,7 +65,7 @@ export const pluginKit: PluginKit = {
  * Encodes a text as UTF-8 and splits it into character-strings of at most 255 bytes (RFC 1035 §3.3). Each character of
  * the result represents one byte.
  */
-function encodeCharacterStrings(text: string): readonly string[] {
+function wireStrings(text: string): readonly string[] {
   const bytes = Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('')
   return bytes.match(/.{1,255}/gs) ?? ['']
 }

@@ -24,7 +24,7 @@ export type PluginWatch =
     } & Pick<WatchedResource, 'trim' | 'onlyFor'>)
 
 /** The kinds that can be watched by name alone, with their API groups. `''` is the core group. */
-const apiGroupByKind: { readonly [kind: string]: string } = {
+const apiGroups: { readonly [kind: string]: string } = {
   ConfigMap: '',
   Namespace: '',
   Node: '',
@@ -40,9 +40,9 @@ const apiGroupByKind: { readonly [kind: string]: string } = {
   HTTPRoute: gatewayGroup,
   TLSRoute: gatewayGroup,
 }
-const clusterScopedKinds: readonly string[] = ['Namespace', 'Node', 'IngressClass', 'GatewayClass']
+const clusterScoped: readonly string[] = ['Namespace', 'Node', 'IngressClass', 'GatewayClass']
 /** The versions to try, in order, if the cluster does not serve `v1`. */
-const fallbackVersionsByKind: { readonly [kind: string]: readonly string[] } = {
+const olderVersions: { readonly [kind: string]: readonly string[] } = {
   Gateway: ['v1beta1'],
   HTTPRoute: ['v1beta1'],
   TLSRoute: ['v1alpha3', 'v1alpha2'],
@@ -53,9 +53,9 @@ const fallbackVersionsByKind: { readonly [kind: string]: readonly string[] } = {
  *
  * @throws Error if a kind is unknown or repeated, or its namespace or selector is invalid
  */
-export function resolveWatchedResources(watches: readonly PluginWatch[]): readonly WatchedResource[] {
+export function resourcesOf(watches: readonly PluginWatch[]): readonly WatchedResource[] {
   if (!Array.isArray(watches)) throw new Error("expected watch to be a list of kinds, such as ['ConfigMap']")
-  const resources = watches.map(resolveWatchedResource)
+  const resources = watches.map(resourceOf)
   const seenKinds = new Set<string>()
   for (const { kind } of resources) {
     if (seenKinds.has(kind)) throw new Error(`expected each kind once in watch, got ${kind} twice`)
@@ -69,44 +69,39 @@ export function resolveWatchedResources(watches: readonly PluginWatch[]): readon
  * objects than its author expects.
  */
 export function unknownWatchKeys(watches: readonly PluginWatch[]): readonly string[] {
-  const knownKeys = ['kind', 'namespace', 'labelSelector', 'apiVersion', 'plural', 'trim', 'onlyFor']
+  const known = ['kind', 'namespace', 'labelSelector', 'apiVersion', 'plural', 'trim', 'onlyFor']
   return watches
     .flatMap((watch) => (typeof watch === 'string' ? [] : Object.keys(watch)))
-    .filter((key) => !knownKeys.includes(key))
+    .filter((key) => !known.includes(key))
 }
 
 /**
  * Returns the camel-case plural of a kind, such as `configMaps`. A `ClusterSnapshot`, which holds a cluster's objects,
- * lists them under that name. Returns `undefined` if the kind and group are not in `apiGroupByKind`.
+ * lists them under that name. Returns `undefined` if the kind and group are not in `apiGroups`.
  */
-export function snapshotFieldOf({ kind, group }: Pick<WatchedResource, 'kind' | 'group'>): string | undefined {
+export function collectionNameOf({ kind, group }: Pick<WatchedResource, 'kind' | 'group'>): string | undefined {
   const names: { readonly [kind: string]: string } = { ...snapshotKinds, ...gatewayKinds }
-  return apiGroupByKind[kind] === group ? names[kind] : undefined
+  return apiGroups[kind] === group ? names[kind] : undefined
 }
 
-function resolveWatchedResource(watch: PluginWatch): WatchedResource {
+function resourceOf(watch: PluginWatch): WatchedResource {
   const entry: Exclude<PluginWatch, string> = typeof watch === 'string' ? { kind: watch } : watch
   const { kind, namespace = '', labelSelector = '', apiVersion, plural, trim, onlyFor } = entry
   if (labelSelector !== '' && parseSelector(labelSelector) === undefined)
     throw new Error(`expected a label selector, got ${JSON.stringify(labelSelector)}`)
-  if (namespace !== '' && clusterScopedKinds.includes(kind)) throw new Error(`a ${kind} has no namespace`)
+  if (namespace !== '' && clusterScoped.includes(kind)) throw new Error(`a ${kind} has no namespace`)
   const scope = { kind, namespace, labelSelector, ...(trim && { trim }), ...(onlyFor && { onlyFor }) }
   if (apiVersion !== undefined && plural !== undefined) {
     // Reversed because the group is optional: `v1` has only a version.
     const [version = '', group = ''] = apiVersion.split('/').reverse()
     return { ...scope, group, versions: [version], plural }
   }
-  const group = Object.hasOwn(apiGroupByKind, kind) ? apiGroupByKind[kind] : undefined
+  const group = Object.hasOwn(apiGroups, kind) ? apiGroups[kind] : undefined
   if (group === undefined) {
-    const knownKinds = Object.keys(apiGroupByKind).join(', ')
-    throw new Error(`expected one of ${knownKinds}, or { apiVersion, kind, plural }, got ${JSON.stringify(kind)}`)
+    const known = Object.keys(apiGroups).join(', ')
+    throw new Error(`expected one of ${known}, or { apiVersion, kind, plural }, got ${JSON.stringify(kind)}`)
   }
   // API paths use the plural in lower case: `configMaps` becomes `configmaps`.
-  const camelCasePlural = snapshotFieldOf({ kind, group }) ?? ''
-  return {
-    ...scope,
-    group,
-    versions: ['v1', ...(fallbackVersionsByKind[kind] ?? [])],
-    plural: camelCasePlural.toLowerCase(),
-  }
+  const collectionName = collectionNameOf({ kind, group }) ?? ''
+  return { ...scope, group, versions: ['v1', ...(olderVersions[kind] ?? [])], plural: collectionName.toLowerCase() }
 }

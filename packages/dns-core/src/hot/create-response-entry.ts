@@ -1,5 +1,5 @@
 // Encodes a reply as a `ResponseEntry`: stored response bytes with which the server answers a repeated query without
-// running the plugin chain.
+// running the plugin chain. To "fold" a name is to convert it to lower case.
 //
 // The reply comes from one of two plugins, and the options show which:
 // - The kubernetes plugin. `cluster` then holds that plugin's index of cluster objects and its clock. `evictionKey` is
@@ -7,17 +7,16 @@
 // - The cache plugin. `evictionKey` is then a `ResendPermit`, through which the cache says whether the reply may still
 //   be sent, and with which TTL.
 
-import type { ClusterAnswerSource } from '../chain/covering-ancestor.ts'
-import { foldName } from '../message/name.ts'
+import { foldName, isUnder, joinName } from '../message/name.ts'
 import { type Query, queryOf } from '../message/query.ts'
+import type { DnsRecord } from '../message/record.ts'
+import { rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 import { headerBytes, recordFieldsBytes, typeAndClassBytes } from '../wire/layout.ts'
 import { readUint16, skipName } from '../wire/reader.ts'
 import { borrowEncodedReply } from '../wire/writer.ts'
-import { findAddressRotation, type RecordOffsets } from './address-rotation.ts'
-import { dependsOnLetterCase, lowerCaseReply } from './letter-case.ts'
 import { hashOfQuestion } from './raw-question.ts'
-import { anyDnssecBits, flagsAndCountsBytes, type ResponseEntry } from './response-entry.ts'
+import { anyDnssecBits, flagsAndCountsBytes, type ResponseEntry, type Rotation } from './response-entry.ts'
 import type { ResponseTable } from './response-table.ts'
 
 /**
@@ -53,9 +52,9 @@ export function createResponseEntry(
 ): ResponseEntry {
   const { group, evictionKey, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
   const resendPermit = typeof evictionKey === 'string' ? undefined : evictionKey
-  const isFromCachePlugin = resendPermit !== undefined
+  const isCached = resendPermit !== undefined
   // The encoder reuses its buffer for the next reply, so these bytes are copied into `table` below.
-  const bytes = isFromCachePlugin ? encodeCachedReply(query, reply) : encodeClusterReply(query, reply, entryOptions)
+  const bytes = isCached ? encodeCachedReply(query, reply) : encodeClusterReply(query, reply, entryOptions)
   const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
   const questionLength = questionEnd - headerBytes
   const recordsLength = bytes.length - questionEnd
@@ -64,7 +63,7 @@ export function createResponseEntry(
   memory.set(bytes.subarray(headerBytes, questionEnd), at)
   writeFlagsAndCounts(bytes, memory, at + questionLength)
   memory.set(bytes.subarray(questionEnd), at + questionLength + flagsAndCountsBytes)
-  const isValidInAnyLetterCase = isFromCachePlugin || !dependsOnLetterCase(query, reply)
+  const isValidInAnyCase = isCached || !dependsOnLetterCase(query, reply)
   const recordOffsets = readRecordOffsets(bytes, questionEnd)
   return {
     hash: hashOfQuestion(bytes, headerBytes, questionEnd),
@@ -79,21 +78,39 @@ export function createResponseEntry(
     questionLength,
     recordsLength,
     // If set, only a lower-case question matches, like the stored one. Otherwise a question matches in any letter case.
-    isExactCase: coversSubtree || condition !== undefined || !isValidInAnyLetterCase,
+    isExactCase: coversSubtree || condition !== undefined || !isValidInAnyCase,
     // A cached reply matches only queries with the same DO, AD and CD bits.
-    dnssecBits: isFromCachePlugin ? dnssecBitsOf(query) : anyDnssecBits,
-    rotation: isShuffled ? findAddressRotation(reply, recordOffsets, questionEnd) : undefined,
+    dnssecBits: isCached ? dnssecBitsOf(query) : anyDnssecBits,
+    rotation: isShuffled ? rotationOf(reply, recordOffsets, questionEnd) : undefined,
     sentCount: 0,
     maxUdpBytes,
     cluster,
     // Used only for the kubernetes plugin. A cached reply expires through `resendPermit`.
-    expiresMs: cluster === undefined ? 0 : expiryMsOf(reply, cluster),
+    expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * minTtlSeconds(reply)),
     // A negative response ends in a SOA record, whose serial is kept up to date from `serials`.
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     resendPermit,
-    ttlOffsets: isFromCachePlugin ? ttlOffsetsOf(recordOffsets, questionEnd) : noOffsets,
+    // Where to write the remaining TTL of a cached reply, relative to the first record.
+    ttlOffsets: isCached
+      ? recordOffsets.map(({ dataStart }) => dataStart - ttlAndLengthBytes - questionEnd)
+      : noOffsets,
     patchedValue: notPatched,
   }
+}
+
+/**
+ * Reports whether rotating the address records can stand in for the `loadbalance` plugin, which shuffles A, AAAA and MX
+ * records. Addresses in the additional section are ignored, because clients do not choose by their order.
+ */
+export function isRotatable({ answer }: Reply): boolean {
+  const shuffled = answer.filter(({ type }) => type === rrType.A || type === rrType.AAAA || type === rrType.MX)
+  const [first, ...others] = shuffled
+  if (first === undefined || others.length === 0) return true
+  // Rotation needs one contiguous run of address records with the same name and type, and therefore the same length.
+  const isAlike = others.every(({ type, name }) => type === first.type && name === first.name)
+  const at = answer.indexOf(first)
+  const isContiguous = answer[at + others.length] === others.at(-1)
+  return first.type !== rrType.MX && isAlike && isContiguous
 }
 
 /** Encodes a reply of the cache plugin as the plugin chain would send it: compressed only where CoreDNS compresses. */
@@ -110,24 +127,13 @@ function encodeCachedReply(query: Query, reply: Reply): Uint8Array {
  */
 function encodeClusterReply(query: Query, reply: Reply, { coversSubtree }: ResponseEntryOptions): Uint8Array {
   const canonicalQuery = canonicalQueryOf(query)
-  const lowerCasedReply = canonicalQuery.name === query.name ? reply : lowerCaseReply(reply)
-  return borrowEncodedReply(canonicalQuery, lowerCasedReply, coversSubtree ? 'original' : 'compressed')
+  const foldedReply = canonicalQuery.name === query.name ? reply : foldReply(reply)
+  return borrowEncodedReply(canonicalQuery, foldedReply, coversSubtree ? 'original' : 'compressed')
 }
 
 /** Returns the query in lower case, over TCP and without EDNS, so that its response is whole and has no OPT record. */
 function canonicalQueryOf({ name, type }: Query): Query {
   return queryOf(foldName(name), type, { transport: 'tcp' })
-}
-
-/** Returns the time at which the TTL of a reply of the kubernetes plugin ends, on that plugin's clock. */
-function expiryMsOf(reply: Reply, cluster: ClusterAnswerSource): number {
-  const nowMs = cluster.nowMs?.() ?? 0
-  return Math.floor(nowMs + 1000 * minTtlSeconds(reply))
-}
-
-/** Returns where to write the remaining TTL into each record of a cached reply, relative to the first record. */
-function ttlOffsetsOf(recordOffsets: readonly RecordOffsets[], questionEnd: number): readonly number[] {
-  return recordOffsets.map(({ dataStart }) => dataStart - ttlAndLengthBytes - questionEnd)
 }
 
 /** Returns the lowest TTL of the answers, or of the authority section if there are none, up to `maxTtlSeconds`. */
@@ -150,6 +156,40 @@ function dnssecBitsOf({ edns, checkingDisabled, authenticData }: Query): number 
   return (edns?.dnssecOk === true ? 4 : 0) | (authenticData ? 2 : 0) | (checkingDisabled ? 1 : 0)
 }
 
+/** Reports whether the encoded reply is valid only for a question in the same letter case. */
+function dependsOnLetterCase({ name }: Query, reply: Reply): boolean {
+  // Records other than addresses may have names in their data, which compression can point at the question.
+  if (reply.answer.length > 0) return !reply.answer.every(({ data }) => data.kind === 'address')
+  // A negative reply has a SOA with the names `ns.dns.ZONE` and `hostmaster.ZONE`. If the question is under `dns.ZONE`
+  // or `hostmaster.ZONE`, compression points those labels at the question, and they would take on its letter case.
+  const zone = foldName(reply.authority[0]?.name ?? '.')
+  return ['dns', 'hostmaster'].some((label) => isUnder(joinName(label, zone), foldName(name)))
+}
+
+/**
+ * Returns the reply that a lower-case question would get. Only owner names and the names in a SOA depend on the
+ * question's case.
+ */
+function foldReply(reply: Reply): Reply {
+  return { ...reply, answer: reply.answer.map(foldRecord), authority: reply.authority.map(foldRecord) }
+}
+
+function foldRecord(record: DnsRecord): DnsRecord {
+  const { name, data } = record
+  if (data.kind !== 'soa') return { ...record, name: foldName(name) }
+  return {
+    ...record,
+    name: foldName(name),
+    data: { ...data, mname: foldName(data.mname), rname: foldName(data.rname) },
+  }
+}
+
+interface RecordOffsets {
+  readonly start: number
+  readonly dataStart: number
+  readonly end: number
+}
+
 function readRecordOffsets(bytes: Uint8Array, questionEnd: number): readonly RecordOffsets[] {
   const offsets: RecordOffsets[] = []
   let start = questionEnd
@@ -161,4 +201,17 @@ function readRecordOffsets(bytes: Uint8Array, questionEnd: number): readonly Rec
     start = end
   }
   return offsets
+}
+
+/** Locates the run of address records within the stored records. Returns `undefined` if there is nothing to rotate. */
+function rotationOf({ answer }: Reply, offsets: readonly RecordOffsets[], questionEnd: number): Rotation | undefined {
+  const isAddress = ({ type }: DnsRecord): boolean => type === rrType.A || type === rrType.AAAA
+  const first = offsets[answer.findIndex(isAddress)]
+  const count = answer.filter(isAddress).length
+  if (first === undefined || count < 2) return undefined
+  const size = first.end - first.start
+  // Compression or truncation of a very large reply can leave records of different sizes.
+  const last = offsets[answer.findLastIndex(isAddress)]
+  if (last?.end !== first.start + count * size) return undefined
+  return { at: first.start - questionEnd, size, count }
 }

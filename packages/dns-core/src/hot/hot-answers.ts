@@ -12,20 +12,18 @@
 // - `facts.cached` is set if the cache plugin's responses may be stored.
 // Each has a member `skipped`, which represents the plugins that a stored response bypasses, such as `rewrite`.
 
-import { findCoveringAncestor } from '../chain/covering-ancestor.ts'
+import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, ResendPermit, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
-import type { ChangedNames } from '../kube/apply-change.ts'
 import { evictionKeysOfChange } from '../kube/eviction-keys.ts'
-import type { ZoneIndex } from '../kube/zone-index.ts'
+import type { ChangedNames, ZoneIndex } from '../kube/zone-index.ts'
 import { foldName, labelsOf } from '../message/name.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
-import type { Answer } from '../server/answer-query.ts'
+import type { Answer } from '../server/dns-server.ts'
 import { headerBytes } from '../wire/layout.ts'
-import { fragmentThresholdBytes } from '../wire/writer.ts'
-import { isRotatable } from './address-rotation.ts'
-import { createResponseEntry } from './create-response-entry.ts'
-import { dependsOnlyOnQueriedName, isPreEncodableReply, preEncodedEvictionKeyOf } from './may-store.ts'
+import { fragmentBytes } from '../wire/writer.ts'
+import { createResponseEntry, isRotatable } from './create-response-entry.ts'
+import { isClusterReply, isPlainReply, watchedEvictionKeyOf } from './may-store.ts'
 import { hashOfQuestion, type RawQuestion, readRawQuestion } from './raw-question.ts'
 import { type HotGroup, matchesQueryQuestion, type ResponseEntry, writeResponse } from './response-entry.ts'
 import { ResponseTable } from './response-table.ts'
@@ -56,7 +54,7 @@ type ReplyAnswer = Answer & { readonly kind: 'reply' }
  * Estimated memory of a group: the metric labels and counters that all responses with the same zone, view, rcode, type
  * and plugin share.
  */
-const metricGroupBytes = 1024
+const groupBytes = 1024
 const defaultMaxBytes = 32 * 2 ** 20
 const maxMessageBytes = 65_535
 /** Every client accepts a datagram of this size (RFC 1035 §2.3.4). */
@@ -109,7 +107,7 @@ export class HotAnswers {
 
   /** Estimated memory in use. */
   get sizeBytes(): number {
-    return this.table.bytes + metricGroupBytes * this.groupCount
+    return this.table.bytes + groupBytes * this.groupCount
   }
 
   /**
@@ -139,7 +137,7 @@ export class HotAnswers {
     let limit = isDatagram ? Math.max(minUdpBytes, question.udpSize) : maxMessageBytes
     // A response of the cache plugin is stored without name compression. If IP would fragment the datagram, leave the
     // query to the plugin chain, whose response is compressed.
-    if (isDatagram && entry.resendPermit !== undefined) limit = Math.min(limit, fragmentThresholdBytes[family])
+    if (isDatagram && entry.resendPermit !== undefined) limit = Math.min(limit, fragmentBytes[family])
     const written = writeResponse(entry, bytes, question, limit, out)
     // A negative length means that the entry has expired.
     if (written < 0) this.table.delete(entry)
@@ -154,10 +152,9 @@ export class HotAnswers {
   /** Stores the result of the plugin chain, if it is safe to resend. */
   learn(query: Query, answer: Answer): void {
     if (answer.kind !== 'reply') return
-    const { facts: serverInfo, repeat: resendPermit } = answer
-    const bypassedPlugins = (serverInfo.hot ?? serverInfo.cached)?.skipped
-    if (!isPreEncodableReply(query, answer.reply, bypassedPlugins?.maxUdpBytes)) return
-    if (resendPermit !== undefined) this.learnCached(query, answer)
+    const source = answer.facts.hot ?? answer.facts.cached
+    if (!isPlainReply(query, answer.reply, source?.skipped?.maxUdpBytes)) return
+    if (answer.repeat !== undefined) this.learnCached(query, answer)
     // `hasOtherInputs` means that the reply depends on more than the objects behind its name, as with a CNAME target.
     else if (answer.plugin === 'kubernetes' && !answer.hasOtherInputs) this.learnCluster(query, answer)
   }
@@ -199,17 +196,17 @@ export class HotAnswers {
   private learnCluster(query: Query, answer: ReplyAnswer): void {
     const { reply, facts: serverInfo } = answer
     const source = serverInfo.hot
-    if (source === undefined || !dependsOnlyOnQueriedName(query, reply) || !source.index.hasSynced()) return
+    if (source === undefined || !isClusterReply(query, reply) || !source.index.hasSynced()) return
     const name = foldName(query.name)
     // Except in A and AAAA records, names in the record data copy the question's letter case. Such responses are
     // learned only from lower-case questions.
     if (name !== query.name && reply.answer.some((record) => record.data.kind !== 'address')) return
     // If an ancestor of the name does not exist either, one entry for that ancestor answers for all names below it.
     const mayCoverSubtree = reply.rcode === rcode.NXDOMAIN && name === query.name
-    const ancestor = mayCoverSubtree ? findCoveringAncestor(name, query.type, source) : undefined
+    const ancestor = mayCoverSubtree ? coveringAncestorOf(name, query.type, source) : undefined
     const entryName = ancestor ?? name
     if (this.seenNames?.add(entryName, query.type) === 'new') return
-    const evictionKey = preEncodedEvictionKeyOf(entryName, source)
+    const evictionKey = watchedEvictionKeyOf(entryName, source)
     if (evictionKey === undefined) return
     const coversSubtree = ancestor !== undefined
     this.store(coversSubtree ? { ...query, name: ancestor } : query, answer, evictionKey, coversSubtree)

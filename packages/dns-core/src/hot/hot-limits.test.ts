@@ -4,7 +4,7 @@
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import type { Ports } from '../chain/ports.ts'
-import { estimateQuerySizeBytes, queryOf } from '../message/query.ts'
+import { queryOf, questionBytes } from '../message/query.ts'
 import { addressRecord } from '../message/record.ts'
 import { emptyReply } from '../message/reply.ts'
 import { testServer } from '../testing/ask-corefile.ts'
@@ -33,7 +33,7 @@ function setUp(corefile: string, options: HotOptions = {}, ports: Partial<Ports>
     },
   })
   const hot = new HotAnswers({ callsLogger: true, ...options })
-  const queryFor = (name: string) => queryOf(name, 1, { sizeBytes: estimateQuerySizeBytes({ name }) })
+  const queryFor = (name: string) => queryOf(name, 1, { sizeBytes: questionBytes({ name }) })
   const slowly = async (name: string) => {
     const answer = await server.listeners[0]?.answer(queryFor(name))
     if (answer?.kind !== 'reply') throw new Error('expected a reply')

@@ -21,7 +21,7 @@ import {
   tcFlag,
   typeAndClassBytes,
 } from '../wire/layout.ts'
-import { hasCompleteEdnsOptions, readUint16 } from '../wire/reader.ts'
+import { hasWholeOptions, readUint16 } from '../wire/reader.ts'
 
 /** The result of `readRawQuestion`. One instance is reused for all queries. */
 export interface RawQuestion {
@@ -44,7 +44,7 @@ const minQueryBytes = headerBytes + 1 + typeAndClassBytes
 const unsupportedFlags = qrFlag | opcodeMask | tcFlag
 
 /** Maps each byte to its ASCII lower case. */
-export const lowerCaseByByte: Uint8Array = Uint8Array.from({ length: 256 }, (_, code) =>
+export const foldedByte: Uint8Array = Uint8Array.from({ length: 256 }, (_, code) =>
   code >= 65 && code <= 90 ? code + 32 : code,
 )
 
@@ -59,21 +59,21 @@ export function readRawQuestion(bytes: Uint8Array, length: number, into: RawQues
   const additionalCount = readUint16(bytes, additionalCountOffset)
   if (questionCount !== 1 || answerAndAuthorityCount > 0 || additionalCount > 1) return false
   let at = headerBytes
-  let hash = fnvOffsetBasis
+  let hash = hashStart
   for (into.labelCount = 0; ; into.labelCount++) {
     const labelLength = bytes[at] as number
     // The first test also rejects a compression pointer, whose first byte is at least 192.
     if (labelLength > maxLabelBytes || at + 1 + labelLength + typeAndClassBytes > length) return false
-    hash = Math.imul(hash ^ labelLength, fnvPrime)
+    hash = Math.imul(hash ^ labelLength, hashFactor)
     at++
     if (labelLength === 0) break
     for (const end = at + labelLength; at < end; at++) {
-      hash = Math.imul(hash ^ (lowerCaseByByte[bytes[at] as number] as number), fnvPrime)
+      hash = Math.imul(hash ^ (foldedByte[bytes[at] as number] as number), hashFactor)
     }
   }
   if (at - headerBytes > maxNameBytes) return false
   // The two bytes after the name are the query type.
-  into.hash = Math.imul(hash ^ readUint16(bytes, at), fnvPrime)
+  into.hash = Math.imul(hash ^ readUint16(bytes, at), hashFactor)
   into.end = at + typeAndClassBytes
   into.hasOpt = additionalCount === 1
   into.udpSize = 0
@@ -86,14 +86,14 @@ export function readRawQuestion(bytes: Uint8Array, length: number, into: RawQues
 /** Hashes the name and type of a lower-case question in wire format, as `readRawQuestion` does. */
 export function hashOfQuestion(question: Uint8Array, start: number, end: number): number {
   const nameEnd = end - typeAndClassBytes
-  let hash = fnvOffsetBasis
-  for (let i = start; i < nameEnd; i++) hash = Math.imul(hash ^ (question[i] as number), fnvPrime)
-  return Math.imul(hash ^ readUint16(question, nameEnd), fnvPrime)
+  let hash = hashStart
+  for (let i = start; i < nameEnd; i++) hash = Math.imul(hash ^ (question[i] as number), hashFactor)
+  return Math.imul(hash ^ readUint16(question, nameEnd), hashFactor)
 }
 
 // The offset basis and the prime of the 32-bit FNV-1a hash. `| 0` makes the basis signed, like a `Math.imul` result.
-export const fnvOffsetBasis: number = 0x811c9dc5 | 0
-export const fnvPrime = 0x01000193
+export const hashStart: number = 0x811c9dc5 | 0
+export const hashFactor = 0x01000193
 
 /**
  * Parses the OPT record at `at`. Returns false if it is malformed, or has a nonzero extended RCODE or EDNS version. Its
@@ -112,5 +112,5 @@ function readOpt(bytes: Uint8Array, at: number, length: number, into: RawQuestio
   if (extendedRcodeAndVersion !== 0 || optionsEnd > length) return false
   into.udpSize = readUint16(bytes, at + 3)
   into.dnssecOk = (readUint16(bytes, at + 7) & doFlag) !== 0
-  return hasCompleteEdnsOptions(bytes, optionsStart, optionsEnd)
+  return hasWholeOptions(bytes, optionsStart, optionsEnd)
 }

@@ -7,7 +7,7 @@ import { hasSameQuestion, type ResponseEntry } from './response-entry.ts'
 /** The size of a block, which is a byte array that stores the responses of several entries. */
 const blockBytes = 8192
 /** Estimated memory of an entry apart from its bytes. */
-const entryOverheadBytes = 400
+const entryBytes = 400
 /** Estimated memory of one item of `ttlOffsets`, an entry's list of the positions of its TTL fields. */
 const bytesPerTtlOffset = 8
 /** Limits the entries with one hash, so that names crafted to collide cannot slow down lookups. */
@@ -99,9 +99,9 @@ export class ResponseTable {
 
 /** Estimates the memory of an entry apart from its block. */
 function overheadBytesOf({ questionLength, ttlOffsets, logger, condition }: ResponseEntry): number {
-  let bytes = entryOverheadBytes + questionLength + bytesPerTtlOffset * ttlOffsets.length
+  let bytes = entryBytes + questionLength + bytesPerTtlOffset * ttlOffsets.length
   // A query logger, and a condition on the clients that may get the response, each count like one more entry.
-  if (logger !== undefined) bytes += entryOverheadBytes
-  if (condition !== undefined) bytes += entryOverheadBytes + questionLength
+  if (logger !== undefined) bytes += entryBytes
+  if (condition !== undefined) bytes += entryBytes + questionLength
   return bytes
 }

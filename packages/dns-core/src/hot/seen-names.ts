@@ -1,7 +1,7 @@
 // Remembers recently queried DNS names in constant memory, so that the server's cache of encoded responses can skip
 // names that are queried only once. It is a Bloom filter that is cleared before it fills up.
 
-import { fnvOffsetBasis, fnvPrime } from './raw-question.ts'
+import { hashFactor, hashStart } from './raw-question.ts'
 
 /** The filter has 2^15 words of 32 bits, which is 128 KiB. */
 const indexBits = 15
@@ -16,8 +16,8 @@ export class SeenNames {
   /** Records a name and record type. Returns `seen` if the pair was probably recorded since the last clearing. */
   add(name: string, type: number): 'new' | 'seen' {
     // Compute the 32-bit FNV-1a hash of the type and the name.
-    let hash = Math.imul(fnvOffsetBasis ^ type, fnvPrime)
-    for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), fnvPrime)
+    let hash = Math.imul(hashStart ^ type, hashFactor)
+    for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), hashFactor)
     // The top bits of the hash select a 32-bit word, and its three lowest 5-bit fields each select a bit in that word.
     const index = hash >>> (32 - indexBits)
     const bits = (1 << (hash & 31)) | (1 << ((hash >>> 5) & 31)) | (1 << ((hash >>> 10) & 31))

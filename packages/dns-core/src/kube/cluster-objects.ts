@@ -4,8 +4,8 @@
 
 import { type EndpointSlice, type Pod, type Service, type ServiceImport, serviceNameLabel } from '@kubewire/kube-model'
 import { foldName } from '../message/name.ts'
-import type { HostFamily } from './go-ip.ts'
-import { hostFamilyOf } from './go-ip.ts'
+import type { RecordFamily } from './go-ip.ts'
+import { recordFamily } from './go-ip.ts'
 
 /**
  * Stands for a missing port number. A Service or EndpointSlice without ports gets one placeholder port with this
@@ -39,7 +39,7 @@ export interface ClusterService {
 export interface EndpointAddress {
   readonly address: string
   /** `A` for an IPv4 address, `AAAA` for an IPv6 address, or `name` for any other text. */
-  readonly family: HostFamily
+  readonly family: RecordFamily
   readonly hostname: string
   /** The name in the endpoint's `targetRef`, usually that of a Pod. */
   readonly targetName: string
@@ -76,7 +76,7 @@ const sourceClusterLabel = 'multicluster.kubernetes.io/source-cluster'
 const placeholderPorts: readonly ClusterPort[] = [{ name: '', port: noPort, protocol: '' }]
 
 /** Extracts the DNS-relevant fields of a Service. */
-export function toClusterService(service: Service): ClusterService {
+export function clusterService(service: Service): ClusterService {
   const { spec = {}, status } = service
   const clusterIPs = spec.clusterIPs?.length ? spec.clusterIPs : [spec.clusterIP ?? '']
   const loadBalancerIngress = status?.loadBalancer?.ingress ?? []
@@ -86,7 +86,7 @@ export function toClusterService(service: Service): ClusterService {
     namespace: service.metadata?.namespace ?? '',
     kind,
     // Drop cluster IPs that are not valid IP addresses (family `name`). They would be served as CNAME targets.
-    addresses: kind === 'clusterIP' ? clusterIPs.filter((text) => hostFamilyOf(text) !== 'name') : clusterIPs,
+    addresses: kind === 'clusterIP' ? clusterIPs.filter((text) => recordFamily(text) !== 'name') : clusterIPs,
     externalAddresses: [
       ...(spec.externalIPs ?? []),
       ...loadBalancerIngress.map(({ ip, hostname }) => ip || hostname || ''),
@@ -103,7 +103,7 @@ function serviceKindOf(type: string | undefined, clusterIPs: readonly string[]):
 }
 
 /** Extracts the DNS-relevant fields of a ServiceImport. Without ports it gets no placeholder, and so no records. */
-export function toImportedService(object: ServiceImport): ClusterService {
+export function importedService(object: ServiceImport): ClusterService {
   const { spec = {} } = object
   return {
     name: object.metadata?.name ?? '',
@@ -117,8 +117,8 @@ export function toImportedService(object: ServiceImport): ClusterService {
   }
 }
 
-/** Options of `toClusterSlice`. `isImported` selects the labels of the multi-cluster Services API. */
-export interface ClusterSliceOptions {
+/** Options of `clusterSlice`. `isImported` selects the labels of the multi-cluster Services API. */
+export interface SliceOptions {
   readonly isImported: boolean
   /**
    * Whether to keep the topology zones of endpoints, which only zone-specific DNS names need. COMPAT: otherwise they
@@ -128,21 +128,21 @@ export interface ClusterSliceOptions {
 }
 
 /** Extracts the ready addresses and the ports of an EndpointSlice. */
-export function toClusterSlice(slice: EndpointSlice, { isImported, keepsZones }: ClusterSliceOptions): ClusterSlice {
+export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: SliceOptions): ClusterSlice {
   const labels = slice.metadata?.labels ?? {}
   const addresses: EndpointAddress[] = []
   // The EndpointSlice API defines an absent `ready` condition as ready.
   const readyEndpoints = (slice.endpoints ?? []).filter((endpoint) => endpoint.conditions?.ready !== false)
   // An address that appears twice gets the zone of the last endpoint that has one.
-  const topologyZoneByAddress = new Map<string, string>()
+  const zones = new Map<string, string>()
   for (const { zone, addresses: endpointAddresses = [] } of readyEndpoints) {
     if (zone === undefined) continue
-    for (const address of endpointAddresses) topologyZoneByAddress.set(address, foldName(zone))
+    for (const address of endpointAddresses) zones.set(address, foldName(zone))
   }
   for (const endpoint of readyEndpoints) {
     const targetName = endpoint.targetRef?.name ?? ''
     for (const address of endpoint.addresses ?? []) {
-      const family = hostFamilyOf(address)
+      const family = recordFamily(address)
       const isInvalidIp = family === 'name' && slice.addressType !== 'FQDN'
       if (isInvalidIp) continue
       addresses.push({
@@ -151,7 +151,7 @@ export function toClusterSlice(slice: EndpointSlice, { isImported, keepsZones }:
         hostname: endpoint.hostname ?? '',
         // COMPAT: a name over 63 bytes, the DNS label limit, is dropped (CoreDNS plugin/kubernetes/object/endpoint.go).
         targetName: targetName.length < 64 ? targetName : '',
-        zone: keepsZones ? (topologyZoneByAddress.get(address) ?? '') : '',
+        zone: keepsZones ? (zones.get(address) ?? '') : '',
       })
     }
   }
@@ -172,7 +172,7 @@ export function toClusterSlice(slice: EndpointSlice, { isImported, keepsZones }:
 }
 
 /** Extracts the DNS-relevant fields of a Pod. As in CoreDNS 1.15, only `status.podIPs` is read, not `status.podIP`. */
-export function toClusterPod(pod: Pod): ClusterPod {
+export function clusterPod(pod: Pod): ClusterPod {
   return {
     name: pod.metadata?.name ?? '',
     namespace: pod.metadata?.namespace ?? '',

@@ -7,7 +7,7 @@ import type { EndpointAddress } from './cluster-objects.ts'
  * Returns the endpoint's hostname, or else its Pod's name if `endpoint_pod_names` is set, or else its address with
  * dashes.
  */
-export function endpointLabel(address: EndpointAddress, usesPodNames: boolean): string {
+export function endpointName(address: EndpointAddress, usesPodNames: boolean): string {
   if (address.hostname !== '') return address.hostname
   if (usesPodNames && address.targetName !== '') return address.targetName
   return addressLabel(address.address)

@@ -3,32 +3,32 @@
 // them. For example, a Service with one cluster IP and two ports has two entries.
 
 import type { Name } from '../message/name.ts'
-import type { HostFamily } from './go-ip.ts'
+import type { RecordFamily } from './go-ip.ts'
 
 /** One host and port that a name resolves to. */
-export interface HostPortEntry {
+export interface EndpointHostEntry {
   /** An IP address, or a host name such as a Service's `externalName`. */
   readonly host: string
   /** `A` or `AAAA` if `host` is an address, or `name` if it is a host name. */
-  readonly family: HostFamily
+  readonly family: RecordFamily
   /** The port of the SRV record, or -1 if the host has no port. */
   readonly port: number
   /** The target of the SRV record. Its zone suffix, such as `cluster.local.`, keeps the letter case of the query. */
   readonly target: Name
 }
 
-/** The entries of a name. `nameNotFound` means NXDOMAIN, and an empty `entries` list means NODATA. */
-export type EntryLookupResult =
-  | { readonly kind: 'entries'; readonly entries: readonly HostPortEntry[] }
+/** The entries of a name. `missing` means NXDOMAIN, and an empty `entries` list means NODATA. */
+export type EntryLookup =
+  | { readonly kind: 'entries'; readonly entries: readonly EndpointHostEntry[] }
   | { readonly kind: 'missing' }
 
 /** The name does not exist. */
-export const nameNotFound: EntryLookupResult = { kind: 'missing' }
+export const missing: EntryLookup = { kind: 'missing' }
 
 /** The name exists but has no records. */
-export const nameWithoutEntries: EntryLookupResult = { kind: 'entries', entries: [] }
+export const noEntries: EntryLookup = { kind: 'entries', entries: [] }
 
 /** Wraps the entries of a name that exists only if it has some: an empty list gives NXDOMAIN, not NODATA. */
-export function entriesOrNameNotFound(entries: readonly HostPortEntry[]): EntryLookupResult {
-  return entries.length === 0 ? nameNotFound : { kind: 'entries', entries }
+export function foundOrMissing(entries: readonly EndpointHostEntry[]): EntryLookup {
+  return entries.length === 0 ? missing : { kind: 'entries', entries }
 }

@@ -3,10 +3,10 @@
 // stored under its keys are evicted.
 
 import { reverseNameOf } from '../corefile/zones.ts'
-import { foldName, labelsOf, longestMatchingZone, type Name } from '../message/name.ts'
-import type { ChangedNames } from './apply-change.ts'
-import { addressOfPodLabel } from './pod-records.ts'
+import { foldName, labelsOf, longestZone, type Name } from '../message/name.ts'
+import { podAddress } from './pod-records.ts'
 import { addressOfReverseName } from './reverse.ts'
+import type { ChangedNames } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**
@@ -20,25 +20,25 @@ import type { ZoneOptions } from './zone-options.ts'
  */
 export function evictionKeyOf(queryName: Name, options: ZoneOptions): string | undefined {
   const name = foldName(queryName)
-  const zone = longestMatchingZone(options.zones, name)
+  const zone = longestZone(options.zones, name)
   if (zone === undefined) return undefined
   // Normalize, because an address can have several reverse names: an IPv4 address also has one in ip6.arpa.
   const address = addressOfReverseName(name)
   if (address !== undefined) return reverseNameOf(address) ?? name
-  const [kindLabel, namespace, label] = lastLabelsBelowZone(name, zone)
+  const [kindLabel, namespace, label] = labelsInZone(name, zone)
   if (label === undefined) return name
-  if (kindLabel === 'pod' && options.podMode === 'verified') return reverseNameOf(addressOfPodLabel(label)) ?? name
+  if (kindLabel === 'pod' && options.podMode === 'verified') return reverseNameOf(podAddress(label)) ?? name
   return kindLabel === 'svc' ? `${namespace}/${label}` : name
 }
 
 /** Like `evictionKeyOf`, for the zones of `k8s_external`, where names are `SERVICE.NAMESPACE.ZONE`. */
 export function externalEvictionKeyOf(queryName: Name, zones: readonly Name[]): string | undefined {
   const name = foldName(queryName)
-  const zone = longestMatchingZone(zones, name)
+  const zone = longestZone(zones, name)
   if (zone === undefined) return undefined
   const address = addressOfReverseName(name)
   if (address !== undefined) return reverseNameOf(address) ?? name
-  const [namespace, service] = lastLabelsBelowZone(name, zone)
+  const [namespace, service] = labelsInZone(name, zone)
   return service === undefined ? name : `${namespace}/${service}`
 }
 
@@ -56,7 +56,7 @@ export function evictionKeysOfChange({ service, addresses }: ChangedNames): read
  * Returns up to three labels of a name below its zone, from right to left. `name` must be in `zone`. For example,
  * `tea.shop.svc.ZONE` gives `['svc', 'shop', 'tea']`.
  */
-export function lastLabelsBelowZone(name: Name, zone: Name): string[] {
+export function labelsInZone(name: Name, zone: Name): string[] {
   const zoneLength = zone === '.' ? 0 : zone.length
   // A name with escapes may have dots inside labels, and needs the full parser. Others are scanned from the right.
   if (name.includes('\\')) {

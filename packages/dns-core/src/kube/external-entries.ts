@@ -2,16 +2,16 @@
 // plugin/kubernetes/external.go). COMPAT marks behaviour that exists only to match CoreDNS.
 //
 // A name is first resolved to "entries", one for each host and port. The records of the queried type are then built
-// from those. A host is an IP address or a load balancer's host name: `hostFamilyOf` returns `A`, `AAAA` or `name`.
+// from those. A host is an IP address or a load balancer's host name: `recordFamily` returns `A`, `AAAA` or `name`.
 
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { type ClusterPort, type ClusterService, noPort } from './cluster-objects.ts'
-import { endpointLabel } from './endpoint-name.ts'
-import { hostFamilyOf } from './go-ip.ts'
+import { endpointName } from './endpoint-name.ts'
+import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
-import { isNamespaceExposed, type ZoneOptions } from './zone-options.ts'
+import { isExposed, type ZoneOptions } from './zone-options.ts'
 
 /** One host and port that an external name resolves to. */
 export interface ExternalEntry {
@@ -26,31 +26,27 @@ export interface ExternalEntry {
 type EndpointEntry = ExternalEntry & { readonly label: string; readonly servicePort: ClusterPort }
 
 /** The data and settings that a lookup uses. */
-export interface ExternalLookupContext {
+export interface ExternalSource {
   /** The cluster's namespaces, Services and EndpointSlices. */
   readonly index: ZoneIndex
   /** The settings of the kubernetes plugin in the same server block. */
-  readonly kubernetesOptions: ZoneOptions
+  readonly options: ZoneOptions
   /** Whether k8s_external has the `headless` option. */
-  readonly hasHeadlessOption: boolean
+  readonly hasHeadless: boolean
   /** The TTL of address records. COMPAT: other records use the TTL of the kubernetes plugin. */
-  readonly addressTtlSeconds: number
+  readonly ttlSeconds: number
 }
 
 /**
  * Looks up a name of the form `[ENDPOINT.|_PORT._PROTO.]SERVICE.NAMESPACE.ZONE`. Returns `undefined` if it does not
  * exist, and an empty list for `NAMESPACE.ZONE`, which exists but has no records.
  */
-export function findExternalEntries(
-  source: ExternalLookupContext,
-  name: Name,
-  zone: Name,
-): readonly ExternalEntry[] | undefined {
-  const { index, kubernetesOptions } = source
+export function externalEntries(source: ExternalSource, name: Name, zone: Name): readonly ExternalEntry[] | undefined {
+  const { index, options } = source
   const labels = labelsOf(name.slice(0, name.length - zone.length))
   const [namespace = '', serviceName, ...prefixLabels] = labels.toReversed()
   // A namespace is exposed if it exists and the kubernetes plugin is configured to serve it.
-  if (!isNamespaceExposed(index, kubernetesOptions, namespace)) return undefined
+  if (!isExposed(index, options, namespace)) return undefined
   if (serviceName === undefined) return []
   const service = index.service(namespace, serviceName)
   if (service === undefined || prefixLabels.length > 2) return undefined
@@ -62,14 +58,10 @@ export function findExternalEntries(
   // With the `headless` option, a Service without external addresses resolves to its endpoints, if it is headless or
   // the name selects an endpoint.
   const usesEndpoints =
-    source.hasHeadlessOption &&
-    service.externalAddresses.length === 0 &&
-    (service.kind === 'headless' || endpoint !== '')
+    source.hasHeadless && service.externalAddresses.length === 0 && (service.kind === 'headless' || endpoint !== '')
   const entries = usesEndpoints
-    ? externalEndpointEntries(source, service, zone, matchesPort).filter(
-        ({ label }) => endpoint === '' || label === endpoint,
-      )
-    : externalAddressEntries(service, zone).filter(({ servicePort }) => matchesPort(servicePort))
+    ? endpointEntries(source, service, zone, matchesPort).filter(({ label }) => endpoint === '' || label === endpoint)
+    : addressEntries(service, zone).filter(({ servicePort }) => matchesPort(servicePort))
   return entries.length === 0 ? undefined : entries
 }
 
@@ -83,7 +75,7 @@ function parsePrefix(labels: readonly string[]): { endpoint?: string; protocol?:
 }
 
 /** Returns an entry for each combination of a Service's external addresses and ports. */
-export function externalAddressEntries(
+export function addressEntries(
   service: ClusterService,
   zone: Name,
 ): readonly (ExternalEntry & { readonly servicePort: ClusterPort })[] {
@@ -94,8 +86,8 @@ export function externalAddressEntries(
 }
 
 /** Returns an entry for each ready endpoint of a Service and each port that `matchesPort` accepts. */
-export function externalEndpointEntries(
-  { index, kubernetesOptions }: ExternalLookupContext,
+export function endpointEntries(
+  { index, options }: ExternalSource,
   service: ClusterService,
   zone: Name,
   matchesPort: (port: ClusterPort) => boolean,
@@ -105,7 +97,7 @@ export function externalEndpointEntries(
   for (const slice of index.slices(service.namespace, service.name)) {
     const ports = slice.ports.filter(matchesPort)
     for (const endpoint of slice.addresses) {
-      const name = endpointLabel(endpoint, kubernetesOptions.usesPodNames)
+      const name = endpointName(endpoint, options.usesPodNames)
       const target = `${name}.${serviceFqdn}`
       for (const servicePort of ports) {
         entries.push({ host: endpoint.address, port: servicePort.port, target, label: name.toLowerCase(), servicePort })
@@ -116,29 +108,27 @@ export function externalEndpointEntries(
 }
 
 /** Returns the A or AAAA records of the entries, without duplicates. */
-export function externalAddressRecords(
-  source: ExternalLookupContext,
+export function externalAddresses(
+  source: ExternalSource,
   entries: readonly ExternalEntry[],
   owner: Name,
   family: 'A' | 'AAAA',
 ): readonly DnsRecord[] {
-  const hosts = new Set(entries.map((entry) => entry.host).filter((host) => hostFamilyOf(host) === family))
-  return [...hosts].map((host) => addressRecord(owner, source.addressTtlSeconds, host))
+  const hosts = new Set(entries.map((entry) => entry.host).filter((host) => recordFamily(host) === family))
+  return [...hosts].map((host) => addressRecord(owner, source.ttlSeconds, host))
 }
 
 /**
  * Returns a CNAME for each entry with a host name. COMPAT: as in CoreDNS, the CNAME is repeated for each port, and is
  * returned even alongside addresses and other CNAMEs.
  */
-export function externalCnameRecords(
-  { kubernetesOptions }: ExternalLookupContext,
+export function externalAliases(
+  { options }: ExternalSource,
   entries: readonly ExternalEntry[],
   owner: Name,
 ): readonly DnsRecord[] {
-  const hostNameEntries = entries.filter(({ host }) => hostFamilyOf(host) === 'name')
-  return hostNameEntries.map(({ host }) =>
-    nameRecord(owner, rrType.CNAME, kubernetesOptions.ttlSeconds, absoluteName(host)),
-  )
+  const hostNameEntries = entries.filter(({ host }) => recordFamily(host) === 'name')
+  return hostNameEntries.map(({ host }) => nameRecord(owner, rrType.CNAME, options.ttlSeconds, absoluteName(host)))
 }
 
 /**
@@ -146,29 +136,28 @@ export function externalCnameRecords(
  * (`additional`). `hosts` lists the targets that are load balancer host names, which the caller must still resolve.
  */
 export function externalSrvRecords(
-  source: ExternalLookupContext,
+  source: ExternalSource,
   entries: readonly ExternalEntry[],
   owner: Name,
 ): {
   readonly answer: readonly DnsRecord[]
   readonly additional: readonly DnsRecord[]
-  readonly hostNamesToResolve: readonly Name[]
+  readonly hosts: readonly Name[]
 } {
   // Each entry gets an equal share of a total weight of 100, but at least 1.
   const weight = Math.max(1, Math.floor(100 / entries.length))
   const answer = new Map<string, DnsRecord>()
   const glue = new Map<string, DnsRecord>()
-  const hostNamesToResolve = new Set<Name>()
+  const hosts = new Set<Name>()
   for (const { host, port, target } of entries) {
     // A Service that declares no ports has a placeholder port, which gets no SRV record.
     if (port === noPort) continue
-    const isHostName = hostFamilyOf(host) === 'name'
-    const srvTarget = isHostName ? absoluteName(host) : target
+    const isName = recordFamily(host) === 'name'
+    const srvTarget = isName ? absoluteName(host) : target
     const key = `${srvTarget} ${port}`
-    if (!answer.has(key))
-      answer.set(key, srvRecord(owner, source.kubernetesOptions.ttlSeconds, weight, port, srvTarget))
-    if (isHostName) hostNamesToResolve.add(srvTarget)
-    else glue.set(`${srvTarget} ${host}`, addressRecord(srvTarget, source.addressTtlSeconds, host))
+    if (!answer.has(key)) answer.set(key, srvRecord(owner, source.options.ttlSeconds, weight, port, srvTarget))
+    if (isName) hosts.add(srvTarget)
+    else glue.set(`${srvTarget} ${host}`, addressRecord(srvTarget, source.ttlSeconds, host))
   }
-  return { answer: [...answer.values()], additional: [...glue.values()], hostNamesToResolve: [...hostNamesToResolve] }
+  return { answer: [...answer.values()], additional: [...glue.values()], hosts: [...hosts] }
 }

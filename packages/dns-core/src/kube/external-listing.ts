@@ -3,38 +3,29 @@
 //
 // Records are built from "entries", one for each host and port of a Service. An entry's `host` is an IP address or a
 // load balancer's host name, and its `target` is the DNS name of its Service or endpoint, such as `web.shop.ZONE`.
-//
-// For example, the Service `shop/web` with the external IP 203.0.113.7 and the TCP port `http` (80) has these records:
-//
-//   web.shop.ZONE              A    203.0.113.7
-//   web.shop.ZONE              SRV  0 100 80 web.shop.ZONE
-//   _http._tcp.web.shop.ZONE   SRV  0 100 80 web.shop.ZONE
 
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import type { ClusterPort, ClusterService } from './cluster-objects.ts'
 import {
+  addressEntries,
   type ExternalEntry,
-  type ExternalLookupContext,
-  externalAddressEntries,
-  externalAddressRecords,
-  externalCnameRecords,
-  externalEndpointEntries,
+  type ExternalSource,
+  endpointEntries,
+  externalAddresses,
+  externalAliases,
   externalSrvRecords,
 } from './external-entries.ts'
-import { hostFamilyOf } from './go-ip.ts'
+import { recordFamily } from './go-ip.ts'
 
 /** Returns the records of all Services. The caller adds the SOA and NS records. */
-export function listExternalRecords(source: ExternalLookupContext, zone: Name): readonly DnsRecord[] {
+export function listExternal(source: ExternalSource, zone: Name): readonly DnsRecord[] {
   const services = [...source.index.services()]
-  const namesWithSrvRecord = new Set<Name>()
+  const seenOwners = new Set<Name>()
   return services.flatMap((service) => {
     // With the plugin's `headless` option, a headless Service without external addresses resolves to its endpoints.
-    const usesEndpoints =
-      source.hasHeadlessOption && service.externalAddresses.length === 0 && service.kind === 'headless'
-    return usesEndpoints
-      ? listEndpointRecords(source, service, zone)
-      : listExternalAddressRecords(source, service, zone, namesWithSrvRecord)
+    const usesEndpoints = source.hasHeadless && service.externalAddresses.length === 0 && service.kind === 'headless'
+    return usesEndpoints ? endpointListing(source, service, zone) : addressListing(source, service, zone, seenOwners)
   })
 }
 
@@ -42,27 +33,27 @@ export function listExternalRecords(source: ExternalLookupContext, zone: Name): 
  * Lists the records of a Service's external addresses. Each entry has an SRV record under the Service's name, and one
  * under `_PORT._PROTOCOL.SERVICE_NAME`.
  *
- * COMPAT: only the first SRV record of each owner name is listed.
+ * COMPAT: only the first SRV record of each owner name is listed. `seenOwners` collects the names that have one.
  */
-function listExternalAddressRecords(
-  source: ExternalLookupContext,
+function addressListing(
+  source: ExternalSource,
   service: ClusterService,
   zone: Name,
-  namesWithSrvRecord: Set<Name>,
+  seenOwners: Set<Name>,
 ): DnsRecord[] {
   const records: DnsRecord[] = []
   const addSrvRecordIfFirst = (entry: ExternalEntry, owner: Name): void => {
     // One entry has one SRV record, or none if the Service declares no ports.
     const [record] = externalSrvRecords(source, [entry], owner).answer
-    if (record === undefined || namesWithSrvRecord.has(owner)) return
-    namesWithSrvRecord.add(owner)
+    if (record === undefined || seenOwners.has(owner)) return
+    seenOwners.add(owner)
     records.push(record)
   }
-  for (const { servicePort, ...entry } of externalAddressEntries(service, zone)) {
+  for (const { servicePort, ...entry } of addressEntries(service, zone)) {
     const serviceName = entry.target
-    records.push(...cnameAndAddressRecords(source, [entry], serviceName))
+    records.push(...addressesOf(source, [entry], serviceName))
     addSrvRecordIfFirst(entry, serviceName)
-    addSrvRecordIfFirst({ ...entry, host: withoutFirstTwoLabels(entry.host) }, portSrvNameOf(servicePort, serviceName))
+    addSrvRecordIfFirst({ ...entry, host: withoutFirstTwoLabels(entry.host) }, portOwnerOf(servicePort, serviceName))
   }
   return records
 }
@@ -73,48 +64,44 @@ function listExternalAddressRecords(
  * COMPAT: CoreDNS does this to the target of a port's SRV record (msg.Service, TargetStrip).
  */
 function withoutFirstTwoLabels(host: string): string {
-  const labels = hostFamilyOf(host) === 'name' ? labelsOf(absoluteName(host)) : []
+  const labels = recordFamily(host) === 'name' ? labelsOf(absoluteName(host)) : []
   return labels.length > 2 ? `${labels.slice(2).join('.')}.` : host
 }
 
 /** Lists the records of a headless Service: those of its own name, of each endpoint, and of each named port. */
-function listEndpointRecords(source: ExternalLookupContext, service: ClusterService, zone: Name): DnsRecord[] {
+function endpointListing(source: ExternalSource, service: ClusterService, zone: Name): DnsRecord[] {
   const matchesAnyPort = (): boolean => true
-  const entries = externalEndpointEntries(source, service, zone, matchesAnyPort)
+  const entries = endpointEntries(source, service, zone, matchesAnyPort)
   const serviceName = joinName(`${service.name}.${service.namespace}`, zone)
-  const entriesByPortSrvName = new Map<Name, ExternalEntry[]>()
+  const entriesByPortOwner = new Map<Name, ExternalEntry[]>()
   for (const { servicePort, target, port } of entries) {
     if (servicePort.name === '') continue
-    const owner = portSrvNameOf(servicePort, serviceName)
+    const owner = portOwnerOf(servicePort, serviceName)
     // An SRV record points to `host` if that is a name. Here it must point to the endpoint's name, `target`.
-    entriesByPortSrvName.set(owner, [...(entriesByPortSrvName.get(owner) ?? []), { host: target, port, target }])
+    entriesByPortOwner.set(owner, [...(entriesByPortOwner.get(owner) ?? []), { host: target, port, target }])
   }
   return [
-    ...cnameAndAddressRecords(source, entries, serviceName),
+    ...addressesOf(source, entries, serviceName),
     ...externalSrvRecords(source, entries, serviceName).answer,
     ...entries.flatMap((entry) => [
-      ...cnameAndAddressRecords(source, [entry], entry.target),
+      ...addressesOf(source, [entry], entry.target),
       ...externalSrvRecords(source, [entry], entry.target).answer,
     ]),
-    ...[...entriesByPortSrvName].flatMap(([owner, list]) => externalSrvRecords(source, list, owner).answer),
+    ...[...entriesByPortOwner].flatMap(([owner, list]) => externalSrvRecords(source, list, owner).answer),
   ]
 }
 
 /** Returns `_PORT._PROTOCOL.SERVICE_NAME`, the owner name of a port's SRV records. */
-function portSrvNameOf({ name, protocol }: ClusterPort, serviceName: Name): Name {
+function portOwnerOf({ name, protocol }: ClusterPort, serviceName: Name): Name {
   return `_${name}._${protocol}.`.toLowerCase() + serviceName
 }
 
 /** Returns the CNAME, A and AAAA records of the entries. */
-function cnameAndAddressRecords(
-  source: ExternalLookupContext,
-  entries: readonly ExternalEntry[],
-  owner: Name,
-): DnsRecord[] {
-  const aliases = externalCnameRecords(source, entries, owner)
+function addressesOf(source: ExternalSource, entries: readonly ExternalEntry[], owner: Name): DnsRecord[] {
+  const aliases = externalAliases(source, entries, owner)
   return [
     ...aliases,
-    ...externalAddressRecords(source, entries, owner, 'A'),
-    ...externalAddressRecords(source, entries, owner, 'AAAA'),
+    ...externalAddresses(source, entries, owner, 'A'),
+    ...externalAddresses(source, entries, owner, 'AAAA'),
   ]
 }

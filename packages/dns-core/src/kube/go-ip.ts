@@ -4,10 +4,10 @@
 import { parseIp, parseIpSloppy } from '@kubewire/kube-model'
 
 /** The record type for an address, or `name` for a string that is not an IP address. */
-export type HostFamily = 'A' | 'AAAA' | 'name'
+export type RecordFamily = 'A' | 'AAAA' | 'name'
 
 /** Classifies a string. An IPv4-mapped address counts as IPv4 (Go's net.IP.To4). */
-export function hostFamilyOf(text: string): HostFamily {
+export function recordFamily(text: string): RecordFamily {
   const ip = parseGoIp(text)
   if (ip === undefined) return 'name'
   return ip.includes(':') ? 'AAAA' : 'A'

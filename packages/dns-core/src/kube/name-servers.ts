@@ -2,8 +2,8 @@
 // are those of the Services that it is an endpoint of, such as kube-dns, or else its own addresses.
 
 import { joinName, type Name } from '../message/name.ts'
-import { endpointLabel } from './endpoint-name.ts'
-import { hostFamilyOf } from './go-ip.ts'
+import { endpointName } from './endpoint-name.ts'
+import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
@@ -18,23 +18,23 @@ export interface NameServerAddress {
  * plugin/kubernetes/ns.go). If no EndpointSlice contains one of `localAddresses`, the server's own IPs, it returns
  * those under the name `ns.dns.ZONE`. The names keep the letter case of `zone`.
  */
-export function findNameServers(
+export function nameServers(
   index: ZoneIndex,
   options: ZoneOptions,
   zone: Name,
   localAddresses: readonly string[],
 ): readonly NameServerAddress[] {
   const servers: NameServerAddress[] = []
-  let isServerAnEndpoint = false
+  let isEndpoint = false
   for (const localAddress of localAddresses) {
     for (const slice of index.slicesByAddress(localAddress)) {
-      isServerAnEndpoint = true
+      isEndpoint = true
       const service = index.service(slice.namespace, slice.service)
       if (service === undefined) continue
       const name = joinName(`${service.name}.${service.namespace}.svc`, zone)
       if (service.kind === 'headless') {
         for (const endpoint of slice.addresses) {
-          servers.push({ name: `${endpointLabel(endpoint, options.usesPodNames)}.${name}`, address: endpoint.address })
+          servers.push({ name: `${endpointName(endpoint, options.usesPodNames)}.${name}`, address: endpoint.address })
         }
       } else {
         // `addresses` are the cluster IPs. An ExternalName Service has an empty string there.
@@ -42,7 +42,7 @@ export function findNameServers(
       }
     }
   }
-  if (isServerAnEndpoint) return servers
+  if (isEndpoint) return servers
   return localAddresses.map((address) => ({ name: joinName('ns.dns', zone), address }))
 }
 
@@ -50,12 +50,12 @@ export function findNameServers(
  * Returns the addresses at which this server is reachable from outside the cluster: the external and load balancer IPs
  * of the Services that it is an endpoint of. If it is in no EndpointSlice, its own addresses are returned.
  *
- * @param hasHeadlessOption - whether k8s_external has the `headless` option, with which a headless Service contributes
- * its endpoints
+ * @param hasHeadless - whether k8s_external has the `headless` option, with which a headless Service contributes its
+ * endpoints
  */
 export function externalServerAddresses(
   index: ZoneIndex,
-  hasHeadlessOption: boolean,
+  hasHeadless: boolean,
   localAddresses: readonly string[],
 ): readonly string[] {
   const slices = localAddresses.flatMap((localAddress) => [...index.slicesByAddress(localAddress)])
@@ -63,8 +63,8 @@ export function externalServerAddresses(
   return slices.flatMap((slice) => {
     const service = index.service(slice.namespace, slice.service)
     if (service === undefined) return []
-    if (hasHeadlessOption && service.kind === 'headless') return slice.addresses.map(({ address }) => address)
+    if (hasHeadless && service.kind === 'headless') return slice.addresses.map(({ address }) => address)
     // Keep only IP addresses. The family `name` marks a load balancer's hostname.
-    return service.externalAddresses.filter((address) => hostFamilyOf(address) !== 'name')
+    return service.externalAddresses.filter((address) => recordFamily(address) !== 'name')
   })
 }

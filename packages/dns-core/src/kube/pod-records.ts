@@ -3,35 +3,35 @@
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
-import { type EntryLookupResult, nameNotFound } from './entries.ts'
-import { hostFamilyOf } from './go-ip.ts'
+import { type EntryLookup, missing } from './entries.ts'
+import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**
- * Returns the address of `POD.NAMESPACE.pod.ZONE` as an entry for building A, AAAA and SRV records, or `nameNotFound`
+ * Returns the address of `POD.NAMESPACE.pod.ZONE` as an entry for building A, AAAA and SRV records, or `missing`
  * for NXDOMAIN. The caller must have checked that the plugin is configured to serve the namespace.
  */
-export function findPodEntries(
+export function podEntries(
   index: ZoneIndex,
   options: ZoneOptions,
-  parsedName: { readonly namespace: string; readonly pod: string },
-  zoneInQueryCase: Name,
-): EntryLookupResult {
-  const address = addressOfPodLabel(parsedName.pod)
-  const target = joinName(`${parsedName.pod}.${parsedName.namespace}.pod`, zoneInQueryCase)
-  const family = hostFamilyOf(address)
+  request: { readonly namespace: string; readonly pod: string },
+  queryZone: Name,
+): EntryLookup {
+  const address = podAddress(request.pod)
+  const target = joinName(`${request.pod}.${request.namespace}.pod`, queryZone)
+  const family = recordFamily(address)
   // COMPAT: as in CoreDNS, the SRV record of a Pod name has port 0, and the name itself as its target.
-  const podResult: EntryLookupResult = { kind: 'entries', entries: [{ host: address, family, port: 0, target }] }
+  const found: EntryLookup = { kind: 'entries', entries: [{ host: address, family, port: 0, target }] }
   switch (options.podMode) {
     case 'disabled':
-      return nameNotFound
+      return missing
     case 'insecure':
       // Any IP address resolves, whether or not a Pod has it. The family `name` means "not a valid IP address".
-      return family === 'name' ? nameNotFound : podResult
+      return family === 'name' ? missing : found
     case 'verified':
-      for (const pod of index.podsByAddress(address)) if (pod.namespace === parsedName.namespace) return podResult
-      return nameNotFound
+      for (const pod of index.podsByAddress(address)) if (pod.namespace === request.namespace) return found
+      return missing
   }
 }
 
@@ -39,7 +39,7 @@ export function findPodEntries(
  * Converts the first DNS label of a Pod name, such as `10-244-1-5`, to an address. It is IPv4 if it has exactly three
  * dashes, none of them adjacent, and IPv6 otherwise.
  */
-export function addressOfPodLabel(label: string): string {
+export function podAddress(label: string): string {
   const isIpv4 = (label.match(/-/g) ?? []).length === 3 && !label.includes('--')
   return label.replaceAll('-', isIpv4 ? '.' : ':')
 }

@@ -1,24 +1,24 @@
 import { describe, expect, it } from 'vitest'
-import { type ParsedQueryName, parseQueryName } from './request-name.ts'
+import { type NameRequest, parseRequestName } from './request-name.ts'
 
-const show = (request: ParsedQueryName): string => {
+const show = (request: NameRequest): string => {
   switch (request.kind) {
     case 'apex':
     case 'invalid':
       return request.kind
     case 'namespace':
-      return `${request.kindLabel} namespace ${request.namespace}`
+      return `${request.tree} namespace ${request.namespace}`
     case 'pod':
       return `pod ${request.pod} of ${request.namespace}`
     case 'service': {
-      const { service, namespace, endpoint, cluster, portName, protocol, zonalPrefix } = request
-      const zone = zonalPrefix === undefined ? '' : ` ${zonalPrefix.mode} ${zonalPrefix.topologyZone}`
-      return `${service} of ${namespace} [${endpoint}|${cluster}|${portName}|${protocol}]${zone}`
+      const { service, namespace, endpoint, cluster, port, protocol, zonal } = request
+      const zone = zonal === undefined ? '' : ` ${zonal.directive} ${zonal.topologyZone}`
+      return `${service} of ${namespace} [${endpoint}|${cluster}|${port}|${protocol}]${zone}`
     }
   }
 }
 
-describe('parseQueryName', () => {
+describe('parseRequestName', () => {
   it.each([
     ['', 'apex', 'the zone itself'],
     ['svc.', 'apex', 'the svc subdomain'],
@@ -42,12 +42,12 @@ describe('parseQueryName', () => {
     ['a.only._zone.tea.shop.svc.', 'invalid', 'an unknown zonal directive'],
   ])('parses %s as %s (%s)', (left, expected) => {
     const options = { isMulticluster: false, hasZonalNames: true }
-    expect(show(parseQueryName(`${left}cluster.local.`, 'cluster.local.', options))).toBe(expected)
+    expect(show(parseRequestName(`${left}cluster.local.`, 'cluster.local.', options))).toBe(expected)
   })
 
   it('parses two labels without underscores as endpoint and cluster in a multi-cluster zone', () => {
     const options = { isMulticluster: true, hasZonalNames: false }
-    const read = (name: string): string => show(parseQueryName(name, 'x.', options))
+    const read = (name: string): string => show(parseRequestName(name, 'x.', options))
     expect(read('e.east.tea.shop.svc.x.')).toBe('tea of shop [e|east||]')
     expect(read('_http.tcp.tea.shop.svc.x.')).toBe('tea of shop [||http|tcp]')
   })

@@ -3,10 +3,10 @@
 
 import type { Name } from '../message/name.ts'
 import { joinName, labelsOf } from '../message/name.ts'
-import { endpointLabel } from './endpoint-name.ts'
+import { endpointName } from './endpoint-name.ts'
 import { parseGoIp } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
-import { isNamespaceExposed, ptrTargetZone, type ZoneOptions } from './zone-options.ts'
+import { isExposed, primaryZone, type ZoneOptions } from './zone-options.ts'
 
 /**
  * Returns the canonical address of a lower-case name under in-addr.arpa or ip6.arpa: `10.0.96.10.in-addr.arpa.` gives
@@ -32,14 +32,14 @@ export function addressOfReverseName(name: Name): string | undefined {
  * of the ready endpoints with that address. `index` has the cluster's objects, and `options` the plugin's settings,
  * which may exclude namespaces.
  */
-export function findPtrTargets(index: ZoneIndex, options: ZoneOptions, address: string): readonly Name[] {
+export function reverseTargets(index: ZoneIndex, options: ZoneOptions, address: string): readonly Name[] {
   // Targets are named in the plugin's first forward zone, such as `cluster.local.`. Without one, there are no targets.
-  const zone = ptrTargetZone(options)
+  const zone = primaryZone(options)
   if (zone === undefined) return []
   // COMPAT: as in CoreDNS, results are filtered by namespace only if the Corefile sets `namespaces`. Its other filter,
   // `namespace_labels`, has no effect on its own here.
   const isAllowed = (namespace: string): boolean =>
-    options.namespaces.size === 0 || isNamespaceExposed(index, options, namespace)
+    options.namespaces.size === 0 || isExposed(index, options, namespace)
   for (const service of index.servicesByAddress(address)) {
     if (isAllowed(service.namespace)) return [joinName(`${service.name}.${service.namespace}.svc`, zone)]
   }
@@ -49,7 +49,7 @@ export function findPtrTargets(index: ZoneIndex, options: ZoneOptions, address: 
     if (slice.service === '' || !isAllowed(slice.namespace)) continue
     for (const endpoint of slice.addresses) {
       if (endpoint.address !== address) continue
-      const label = endpointLabel(endpoint, options.usesPodNames)
+      const label = endpointName(endpoint, options.usesPodNames)
       targets.add(joinName(`${label}.${slice.service}.${slice.namespace}.svc`, zone))
     }
   }

@@ -1,5 +1,5 @@
 // Decides which updates of existing objects advance the SOA serials. Additions and deletions are handled in
-// apply-change.ts. The rules are those of CoreDNS (plugin/kubernetes/controller.go), so a serial does not track the
+// zone-index.ts. The rules are those of CoreDNS (plugin/kubernetes/controller.go), so a serial does not track the
 // records exactly. For example, a change of a ServiceImport's addresses alters records but not the serial.
 
 import { deepEqual } from '@kubewire/kube-model'
@@ -29,7 +29,7 @@ export function serialsAdvancedByService(before: ClusterService, after: ClusterS
  * Reports whether an update of a ServiceImport advances the multi-cluster serial. It does if the ports or the `kind`
  * (cluster IP or headless) changed.
  */
-export function serviceImportAdvancesSerial(before: ClusterService, after: ClusterService): boolean {
+export function importAdvancesSerial(before: ClusterService, after: ClusterService): boolean {
   return before.kind !== after.kind || !deepEqual(before.ports, after.ports)
 }
 

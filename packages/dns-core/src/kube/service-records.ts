@@ -1,64 +1,67 @@
 // Resolves the name of a Service, endpoint or port to hosts and ports, from which lookup.ts builds records
 // (findServices in CoreDNS plugin/kubernetes/kubernetes.go). Each host and port is an "entry", and its `target` is the
-// name to which an SRV record points. COMPAT marks behaviour that exists only to match CoreDNS.
+// name to which an SRV record points. The result `missing` means NXDOMAIN, and `foundOrMissing` returns it for an empty
+// list. COMPAT marks behaviour that exists only to match CoreDNS.
 //
-// A `ServiceQueryName` is the parsed query name, such as `_PORT._PROTOCOL.SERVICE.NAMESPACE.svc.ZONE` or
+// A `ServiceRequest` is the parsed query name, such as `_PORT._PROTOCOL.SERVICE.NAMESPACE.svc.ZONE` or
 // `ENDPOINT.SERVICE.NAMESPACE.svc.ZONE`. A port, protocol or endpoint that the name omits is an empty string.
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
 import type { ClusterPort, ClusterService, ClusterSlice, EndpointAddress } from './cluster-objects.ts'
-import { endpointLabel } from './endpoint-name.ts'
-import { type EntryLookupResult, entriesOrNameNotFound, type HostPortEntry, nameNotFound } from './entries.ts'
-import { hostFamilyOf } from './go-ip.ts'
-import type { ServiceQueryName, ZonalPrefix } from './request-name.ts'
+import { endpointName } from './endpoint-name.ts'
+import { type EndpointHostEntry, type EntryLookup, foundOrMissing, missing } from './entries.ts'
+import { recordFamily } from './go-ip.ts'
+import type { ServiceRequest, ZonalRequest } from './request-name.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
-/** Returns the hosts and ports of a parsed Service name. `zone` is the DNS zone in lower case. */
-export function findServiceEntries(
+/**
+ * Returns the hosts and ports of a parsed Service name. `zone` is in lower case, and `queryZone` is the same zone in
+ * the letter case of the query.
+ */
+export function serviceEntries(
   index: ZoneIndex,
   options: ZoneOptions,
-  parsedName: ServiceQueryName,
+  request: ServiceRequest,
   zone: Name,
-  zoneInQueryCase: Name,
-): EntryLookupResult {
-  const { namespace, service: name } = parsedName
+  queryZone: Name,
+): EntryLookup {
+  const { namespace, service: name } = request
   // A multi-cluster zone serves ServiceImports instead of the cluster's own Services.
   const isMulticluster = isMulticlusterZone(options, zone)
   const service = isMulticluster ? index.imported(namespace, name) : index.service(namespace, name)
-  if (service === undefined) return nameNotFound
-  const target = serviceFqdnOf(service, zoneInQueryCase)
+  if (service === undefined) return missing
+  const target = serviceTarget(service, queryZone)
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
-  // A zonal prefix selects the endpoints in one topology zone.
-  if (parsedName.zonalPrefix !== undefined)
-    return zonalEntries(service, [...slices], parsedName.zonalPrefix, options, target)
+  // `zonal` is set if the name asks for the endpoints in one topology zone.
+  if (request.zonal !== undefined) return zonalEntries(service, [...slices], request.zonal, options, target)
   // With `ignore empty_service`, a Service that has a cluster IP but no ready endpoints does not exist.
-  if (options.ignoresEmptyServices && service.kind === 'clusterIP' && hasNoEndpoints(slices)) return nameNotFound
-  if (service.kind === 'externalName') return externalNameEntries(service, parsedName, target)
-  if (service.kind === 'headless' || parsedName.endpoint !== '') {
+  if (options.ignoresEmptyServices && service.kind === 'clusterIP' && hasNoEndpoints(slices)) return missing
+  if (service.kind === 'externalName') return externalNameEntries(service, request, target)
+  if (service.kind === 'headless' || request.endpoint !== '') {
     const naming = { options, target, isMulticluster }
-    return entriesOrNameNotFound([...slices].flatMap((slice) => endpointEntries(slice, parsedName, naming)))
+    return foundOrMissing([...slices].flatMap((slice) => endpointEntries(slice, request, naming)))
   }
-  return entriesOrNameNotFound(clusterIpEntries(service, parsedName, target))
+  return foundOrMissing(clusterIpEntries(service, request, target))
 }
 
 /** Returns `SERVICE.NAMESPACE.svc.ZONE`. */
-export function serviceFqdnOf(service: Pick<ClusterService, 'name' | 'namespace'>, zone: Name): Name {
+export function serviceTarget(service: Pick<ClusterService, 'name' | 'namespace'>, zone: Name): Name {
   return joinName(`${service.name}.${service.namespace}.svc`, zone)
 }
 
-function clusterIpEntries(service: ClusterService, parsedName: ServiceQueryName, target: Name): HostPortEntry[] {
+function clusterIpEntries(service: ClusterService, request: ServiceRequest, target: Name): EndpointHostEntry[] {
   return service.ports
-    .filter((port) => matchesPort(parsedName, port))
-    .flatMap(({ port }) => service.addresses.map((host) => ({ host, family: hostFamilyOf(host), port, target })))
+    .filter((port) => matchesPort(request, port))
+    .flatMap(({ port }) => service.addresses.map((host) => ({ host, family: recordFamily(host), port, target })))
 }
 
 /** Returns the entry of an ExternalName Service, which has no endpoint or port names. */
-function externalNameEntries(service: ClusterService, parsedName: ServiceQueryName, target: Name): EntryLookupResult {
-  const namesEndpointOrPort = parsedName.endpoint !== '' || parsedName.portName !== '' || parsedName.protocol !== ''
+function externalNameEntries(service: ClusterService, request: ServiceRequest, target: Name): EntryLookup {
+  const hasLabels = request.endpoint !== '' || request.port !== '' || request.protocol !== ''
   // COMPAT: a Service whose `externalName` is an IP address gets NXDOMAIN.
-  if (namesEndpointOrPort || hostFamilyOf(service.externalName) !== 'name') return nameNotFound
+  if (hasLabels || recordFamily(service.externalName) !== 'name') return missing
   return { kind: 'entries', entries: [{ host: service.externalName, family: 'name', port: 0, target }] }
 }
 
@@ -69,17 +72,17 @@ interface EndpointNaming {
   readonly isMulticluster: boolean
 }
 
-function endpointEntries(slice: ClusterSlice, parsedName: ServiceQueryName, naming: EndpointNaming): HostPortEntry[] {
+function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: EndpointNaming): EndpointHostEntry[] {
   const { options, target, isMulticluster } = naming
   // In a multi-cluster zone, the name of an endpoint must include the label of its cluster.
-  const wantedCluster = parsedName.cluster.toLowerCase()
-  const mustMatchCluster = isMulticluster && parsedName.endpoint !== ''
+  const wantedCluster = request.cluster.toLowerCase()
+  const mustMatchCluster = isMulticluster && request.endpoint !== ''
   if (mustMatchCluster && slice.cluster.toLowerCase() !== wantedCluster) return []
-  const ports = slice.ports.filter((port) => matchesPort(parsedName, port))
-  const entries: HostPortEntry[] = []
+  const ports = slice.ports.filter((port) => matchesPort(request, port))
+  const entries: EndpointHostEntry[] = []
   for (const address of slice.addresses) {
-    const label = endpointLabel(address, options.usesPodNames)
-    if (parsedName.endpoint !== '' && label.toLowerCase() !== parsedName.endpoint) continue
+    const label = endpointName(address, options.usesPodNames)
+    if (request.endpoint !== '' && label.toLowerCase() !== request.endpoint) continue
     const endpointLabels = isMulticluster ? `${label}.${slice.cluster}` : label
     for (const { port } of ports) entries.push(endpointEntry(address, port, `${endpointLabels}.${target}`))
   }
@@ -94,35 +97,35 @@ function endpointEntries(slice: ClusterSlice, parsedName: ServiceQueryName, nami
 function zonalEntries(
   service: ClusterService,
   slices: readonly ClusterSlice[],
-  zonal: ZonalPrefix,
+  zonal: ZonalRequest,
   options: ZoneOptions,
-  serviceFqdn: Name,
-): EntryLookupResult {
-  if (service.kind !== 'headless') return nameNotFound
-  const allEntries: HostPortEntry[] = []
-  const inTopologyZone: HostPortEntry[] = []
+  target: Name,
+): EntryLookup {
+  if (service.kind !== 'headless') return missing
+  const all: EndpointHostEntry[] = []
+  const inTopologyZone: EndpointHostEntry[] = []
   for (const slice of slices) {
     for (const address of slice.addresses) {
-      const endpointTarget = `${endpointLabel(address, options.usesPodNames)}.${serviceFqdn}`
+      const endpointTarget = `${endpointName(address, options.usesPodNames)}.${target}`
       for (const { port } of slice.ports) {
         const entry = endpointEntry(address, port, endpointTarget)
-        allEntries.push(entry)
+        all.push(entry)
         if (address.zone !== '' && address.zone === zonal.topologyZone) inTopologyZone.push(entry)
       }
     }
   }
-  const fallsBack = inTopologyZone.length === 0 && zonal.mode === 'prefer'
-  return { kind: 'entries', entries: fallsBack ? allEntries : inTopologyZone }
+  const fallsBack = inTopologyZone.length === 0 && zonal.directive === 'prefer'
+  return { kind: 'entries', entries: fallsBack ? all : inTopologyZone }
 }
 
-function endpointEntry({ address, family }: EndpointAddress, port: number, target: Name): HostPortEntry {
+function endpointEntry({ address, family }: EndpointAddress, port: number, target: Name): EndpointHostEntry {
   return { host: address, family, port, target }
 }
 
-function matchesPort(parsedName: ServiceQueryName, port: ClusterPort): boolean {
+function matchesPort(request: ServiceRequest, port: ClusterPort): boolean {
   return (
-    (parsedName.portName === '' || parsedName.portName === port.name.toLowerCase()) &&
-    (parsedName.protocol === '' || parsedName.protocol === port.protocol.toLowerCase())
+    (request.port === '' || request.port === port.name.toLowerCase()) &&
+    (request.protocol === '' || request.protocol === port.protocol.toLowerCase())
   )
 }
 

@@ -11,20 +11,20 @@ import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
  * (plugin.SOA).
  *
  * @param index - the cluster's objects, which advance the serials when they change
- * @param zoneInQueryCase - `zone` in the letter case of the query, which the record's names preserve
+ * @param queryZone - `zone` in the letter case of the query, which the record's names preserve
  */
-export function clusterSoaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, zoneInQueryCase: Name): DnsRecord {
+export function soaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, queryZone: Name): DnsRecord {
   // Ordinary zones such as `cluster.local` share one serial, and multi-cluster zones (for ServiceImports) another.
   const { internal, multicluster } = index.serials
   return {
-    name: zoneInQueryCase,
+    name: queryZone,
     type: rrType.SOA,
     class: rrClass.IN,
     ttlSeconds: Math.min(options.ttlSeconds, 300),
     data: {
       kind: 'soa',
-      mname: joinName('ns.dns', zoneInQueryCase),
-      rname: joinName('hostmaster', zoneInQueryCase),
+      mname: joinName('ns.dns', queryZone),
+      rname: joinName('hostmaster', queryZone),
       serial: isMulticlusterZone(options, zone) ? multicluster : internal,
       refreshSeconds: 7200,
       retrySeconds: 1800,

@@ -45,7 +45,7 @@ export function defaultZoneOptions(zones: readonly Name[]): ZoneOptions {
 }
 
 /** Reports whether a namespace exists and is allowed by the `namespaces` setting. */
-export function isNamespaceExposed(index: ZoneIndex, options: ZoneOptions, namespace: string): boolean {
+export function isExposed(index: ZoneIndex, options: ZoneOptions, namespace: string): boolean {
   return (options.namespaces.size === 0 || options.namespaces.has(namespace)) && index.hasNamespace(namespace)
 }
 
@@ -54,7 +54,7 @@ export function isNamespaceExposed(index: ZoneIndex, options: ZoneOptions, names
  *
  * COMPAT: as in CoreDNS, in-addr.arpa or ip6.arpa itself is returned if it is listed before the cluster domain.
  */
-export function ptrTargetZone(options: ZoneOptions): Name | undefined {
+export function primaryZone(options: ZoneOptions): Name | undefined {
   return options.zones.find((zone) => !isReverseName(zone))
 }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { ByteBudget } from './byte-budget.ts'
 import { createFairHolder } from './fair-holder.ts'
+import { ByteBudget } from './memory-limits.ts'
 import { WaitingList } from './waiting-list.ts'
 
 const fill = (holder, count) => Array.from({ length: count }, () => holder.claim(10)).filter(Boolean).length

@@ -1,13 +1,13 @@
 // Shares the memory budget for waiting DNS queries, so that one slow upstream or custom plugin cannot starve others.
-// Each of them is a *holder*, and each of its queries has a *claim* on some bytes. Any holder may use the whole budget.
-// When the budget is full, a new claim can evict the oldest claims of another holder. A `WaitingList` is a list in
-// insertion order, from which any element can be removed.
+// Each of them has an account, called a *holder*, through which its queries reserve bytes. Any holder may use the whole
+// budget. When the budget is full, a new reservation can evict the oldest reservations of another holder; `victimFor`
+// chooses which. A `WaitingList` is a list in insertion order, from which any element can be removed.
 
 import { WaitingList, type WaitingListNode } from './waiting-list.ts'
 
 /** A reservation of bytes in a `ByteBudget`, which lasts until it is released or evicted. @beta */
 export interface Claim {
-  /** Called when the claim is evicted for another holder. The callback must free the memory. */
+  /** Called when the reservation is evicted for another holder. The callback must free the memory. */
   onEvicted: () => void
   /** Returns the bytes to the budget. Does nothing after an eviction. */
   release(): void
@@ -17,11 +17,11 @@ export interface Claim {
 export interface FairHolder {
   /**
    * Set by the holder's owner while its queries are expected to fail, for example after an upstream has timed out. The
-   * holder's claims are then evicted first, and it can evict only those of other failing holders.
+   * holder's reservations are then evicted first, and it can evict only those of other failing holders.
    */
   isFailing: boolean
   /**
-   * Reserves bytes, and evicts other holders' claims if necessary. Returns `undefined` if that cannot make enough
+   * Reserves bytes, and evicts other holders' reservations if necessary. Returns `undefined` if that cannot make enough
    * room.
    */
   claim(bytes: number): Claim | undefined
@@ -34,7 +34,7 @@ export interface HolderState extends FairHolder {
   readonly claims: WaitingList<Claim>
 }
 
-interface ReservableBytes {
+interface ByteSource {
   take(bytes: number): boolean
   release(bytes: number): void
 }
@@ -42,49 +42,39 @@ interface ReservableBytes {
 /**
  * Creates a holder of `budget`.
  *
- * @param activeHolders - the budget's holders that currently have a claim. The new holder adds itself with its first
- * claim, and removes itself when its last one ends.
+ * @param activeHolders - the budget's holders that currently have a reservation. The new holder adds
+ * itself with its first reservation, and removes itself when its last one ends.
  */
-export function createFairHolder(budget: ReservableBytes, activeHolders: WaitingList<HolderState>): FairHolder {
+export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<HolderState>): FairHolder {
   let activeNode: WaitingListNode<HolderState> | undefined
   const holder: HolderState = {
     isFailing: false,
     used: 0,
     claims: new WaitingList(),
-    claim: (bytes) => (takeByEvicting(budget, holder, bytes, activeHolders) ? addClaim(bytes) : undefined),
-  }
-  // Records a claim on bytes that have already been taken from the budget.
-  const addClaim = (bytes: number): Claim => {
-    const claim: Claim = { onEvicted: ignore, release: () => removeClaim(claimNode, bytes) }
-    holder.used += bytes
-    if (holder.claims.oldest === undefined) activeNode = activeHolders.add(holder)
-    const claimNode = holder.claims.add(claim)
-    return claim
-  }
-  // Returns a claim's bytes to the budget, unless the claim has already been released or evicted.
-  const removeClaim = (claimNode: WaitingListNode<Claim>, bytes: number): void => {
-    if (!holder.claims.remove(claimNode)) return
-    holder.used -= bytes
-    budget.release(bytes)
-    if (holder.claims.oldest === undefined && activeNode !== undefined) activeHolders.remove(activeNode)
+    claim(bytes) {
+      while (!budget.take(bytes)) {
+        const oldest = victimFor(holder, bytes, activeHolders)?.claims.oldest
+        if (oldest === undefined) return undefined
+        oldest.release()
+        oldest.onEvicted()
+      }
+      const claim: Claim = {
+        onEvicted: ignore,
+        release() {
+          // `node`, declared below, is this claim's list entry. It is already gone after a release or an eviction.
+          if (!holder.claims.remove(node)) return
+          holder.used -= bytes
+          budget.release(bytes)
+          if (holder.claims.oldest === undefined && activeNode !== undefined) activeHolders.remove(activeNode)
+        },
+      }
+      holder.used += bytes
+      if (holder.claims.oldest === undefined) activeNode = activeHolders.add(holder)
+      const node = holder.claims.add(claim)
+      return claim
+    },
   }
   return holder
-}
-
-/** Takes bytes from the budget, and evicts other holders' claims until they fit. Returns false if they cannot fit. */
-function takeByEvicting(
-  budget: ReservableBytes,
-  holder: HolderState,
-  bytes: number,
-  activeHolders: Iterable<HolderState>,
-): boolean {
-  while (!budget.take(bytes)) {
-    const oldestClaim = chooseHolderToEvict(holder, bytes, activeHolders)?.claims.oldest
-    if (oldestClaim === undefined) return false
-    oldestClaim.release()
-    oldestClaim.onEvicted()
-  }
-  return true
 }
 
 function ignore(): void {}
@@ -92,13 +82,9 @@ function ignore(): void {}
 /**
  * Chooses the holder to evict from, so that `holder` can reserve `bytes`. If `holder` is healthy, any failing holder
  * comes first. The next choice is the largest holder with the same `isFailing`, but only if it uses more than `holder`
- * would after the claim.
+ * would after the reservation.
  */
-function chooseHolderToEvict(
-  holder: HolderState,
-  bytes: number,
-  activeHolders: Iterable<HolderState>,
-): HolderState | undefined {
+function victimFor(holder: HolderState, bytes: number, activeHolders: Iterable<HolderState>): HolderState | undefined {
   let largest: HolderState | undefined
   for (const other of activeHolders) {
     if (other.isFailing && !holder.isFailing) return other

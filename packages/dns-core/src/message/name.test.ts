@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compareNames, foldName, isUnder, isValidName, labelsOf, longestMatchingZone, parentName } from './name.ts'
+import { compareNames, foldName, isUnder, isValidName, labelsOf, longestZone, parentName } from './name.ts'
 
 describe('names', () => {
   it.each([
@@ -20,8 +20,8 @@ describe('names', () => {
   })
 
   it('picks the longest zone that contains a name', () => {
-    expect(longestMatchingZone(['.', 'org.', 'example.org.'], 'a.example.org.')).toBe('example.org.')
-    expect(longestMatchingZone(['net.'], 'a.example.org.')).toBeUndefined()
+    expect(longestZone(['.', 'org.', 'example.org.'], 'a.example.org.')).toBe('example.org.')
+    expect(longestZone(['net.'], 'a.example.org.')).toBeUndefined()
   })
 
   it('rejects empty labels, labels over 63 bytes and names over 255 bytes', () => {

@@ -42,12 +42,12 @@ export function isUnder(zone: Name, name: Name): boolean {
 }
 
 /** Reports whether any of the `zones` equals `name` or is below it. All must be in lower case. */
-export function isAnyZoneAtOrBelow(name: Name, zones: readonly Name[]): boolean {
+export function hasZoneUnder(name: Name, zones: readonly Name[]): boolean {
   return zones.some((zone) => isUnder(name, zone))
 }
 
 /** Returns the longest of the `zones` that contains `name`. All must be in lower case. */
-export function longestMatchingZone(zones: readonly Name[], name: Name): Name | undefined {
+export function longestZone(zones: readonly Name[], name: Name): Name | undefined {
   let best: Name | undefined
   for (const zone of zones) {
     if (isUnder(zone, name) && (best === undefined || zone.length > best.length)) best = zone
@@ -72,7 +72,7 @@ export function joinName(left: string, zone: Name): Name {
 /**
  * Returns the name's length in wire format, or `undefined` if a label is empty or too long, or the name is too long.
  */
-function validatedWireLength(name: Name): number | undefined {
+function wireLength(name: Name): number | undefined {
   if (name === '.') return 1
   // Each label has a length byte, and a zero byte ends the name. RFC 1035 §2.3.4 sets the limits.
   let total = 1
@@ -85,7 +85,7 @@ function validatedWireLength(name: Name): number | undefined {
 }
 
 /** Returns the uncompressed length of a name in wire format, without validating it. */
-export function nameSizeBytes(name: Name): number {
+export function nameBytes(name: Name): number {
   if (name === '.') return 1
   // Each dot accounts for the length byte of one label, and a zero byte ends the name.
   return unescapedLength(name) + 1
@@ -98,7 +98,7 @@ function unescapedLength(text: string): number {
 
 /** Reports whether a name can be encoded: labels of 1 to 63 bytes, and at most 255 bytes in total. */
 export function isValidName(text: string): boolean {
-  return validatedWireLength(absoluteName(text)) !== undefined
+  return wireLength(absoluteName(text)) !== undefined
 }
 
 /**

@@ -36,23 +36,23 @@ export const next: Outcome = Object.freeze({ kind: 'next' })
 export const drop: Outcome = Object.freeze({ kind: 'drop' })
 
 /** Returns the outcome that sends `reply`. */
-export function replyOutcome(reply: Reply): Outcome {
+export function replied(reply: Reply): Outcome {
   return { kind: 'reply', reply }
 }
 
 /** Returns the outcome that sends an empty response with an error code. `error` is only logged. */
-export function failOutcome(rcode: number, error?: string): Outcome {
+export function failed(rcode: number, error?: string): Outcome {
   return error === undefined ? { kind: 'fail', rcode } : { kind: 'fail', rcode, error }
 }
 
 /**
  * Like `Promise.then`, but calls `then` immediately for a plain value, so that a chain without I/O stays synchronous.
  */
-export function whenResolved<T, R>(value: Eventually<T>, then: (value: T) => Eventually<R>): Eventually<R> {
+export function whenReady<T, R>(value: Eventually<T>, then: (value: T) => Eventually<R>): Eventually<R> {
   return value instanceof Promise ? value.then(then) : then(value)
 }
 
 /** Applies `edit` to the reply of a `reply` outcome. Other outcomes are returned unchanged. */
 export function editReply(outcome: Eventually<Outcome>, edit: (reply: Reply) => Reply): Eventually<Outcome> {
-  return whenResolved(outcome, (value) => (value.kind === 'reply' ? replyOutcome(edit(value.reply)) : value))
+  return whenReady(outcome, (value) => (value.kind === 'reply' ? replied(edit(value.reply)) : value))
 }

@@ -1,7 +1,7 @@
 // The `Query` that passes through the plugin chain, and helpers for it. A query is immutable, so a plugin that changes
 // one makes a copy.
 
-import { absoluteName, type Name, nameSizeBytes } from './name.ts'
+import { absoluteName, type Name, nameBytes } from './name.ts'
 
 /** The protocol over which a query arrived. */
 export type Transport = 'udp' | 'tcp' | 'tls' | 'https'
@@ -69,34 +69,34 @@ export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Q
 
 /** Returns a copy of the query with another name or type, and adjusts `sizeBytes`. */
 export function withQuestion(query: Query, name: Name, type: number = query.type): Query {
-  return { ...query, name, type, sizeBytes: query.sizeBytes + nameSizeBytes(name) - nameSizeBytes(query.name) }
+  return { ...query, name, type, sizeBytes: query.sizeBytes + nameBytes(name) - nameBytes(query.name) }
 }
 
 /** Returns a copy of the query for a CNAME target, and counts the step in `aliasSteps`. */
-export function queryForCnameTarget(query: Query, name: Name): Query {
+export function followingAlias(query: Query, name: Name): Query {
   return { ...withQuestion(query, name), aliasSteps: (query.aliasSteps ?? 0) + 1 }
 }
 
-const maxCnameSteps = 8
+const maxAliasSteps = 8
 
 /** Reports whether so many CNAMEs led to this query that a loop is assumed (CoreDNS dnsserver.LoopKey). */
-export function exceedsCnameLimit(query: Query): boolean {
-  return (query.aliasSteps ?? 0) > maxCnameSteps
+export function hasTooManyAliases(query: Query): boolean {
+  return (query.aliasSteps ?? 0) > maxAliasSteps
 }
 
 /** Returns the size of the header, question and OPT record, which for most queries is the whole message. */
-export function estimateQuerySizeBytes({ name, edns }: Pick<Query, 'name' | 'edns'>): number {
+export function questionBytes({ name, edns }: Pick<Query, 'name' | 'edns'>): number {
   // An OPT record has 11 bytes, and each option adds 4 bytes of code and length.
   const opt = edns === undefined ? 0 : edns.options.reduce((sum, { data }) => sum + 4 + data.length, 11)
   // The header has 12 bytes, and the question's type and class have 4.
-  return 12 + nameSizeBytes(name) + 4 + opt
+  return 12 + nameBytes(name) + 4 + opt
 }
 
 /**
  * Returns the size of the largest reply that the client accepts. Over UDP this is its advertised size, but at least 512
  * (RFC 6891 §6.2.3). Otherwise it is 65535.
  */
-export function maxReplyBytesOf(query: Query): number {
+export function replyLimit(query: Query): number {
   if (query.transport !== 'udp') return 65535
   return Math.max(512, query.edns?.udpSize ?? 512)
 }

@@ -20,26 +20,22 @@ export interface Reply {
   readonly authority: readonly DnsRecord[]
   /** The additional section, excluding the OPT record. */
   readonly additional: readonly DnsRecord[]
-
-  // A reply may have its own OPT record, which the next three fields describe. It has one if `ednsOptions` is set.
-
-  /** The options of the own OPT record, from a plugin or an upstream. It is sent even to clients without EDNS. */
+  /**
+   * EDNS options from a plugin or an upstream. If set, the reply has its own OPT record, which is sent even to clients
+   * without EDNS.
+   */
   readonly ednsOptions?: readonly EdnsOption[]
   /**
-   * Whether the own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: CoreDNS sets DO in an OPT
-   * record that a plugin creates, so `extendedErrorFields` below and the `nsid` plugin set this field.
+   * Whether the reply's own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: CoreDNS sets DO
+   * in an OPT record that a plugin creates, so `extendedError` below and the `nsid` plugin set this field.
    */
   readonly saysDnssecOk?: boolean
-  /** The UDP size that the own OPT record advertises to clients without EDNS. */
+  /** The UDP size that the reply's own OPT record advertises to clients without EDNS. */
   readonly ednsSize?: number
-
-  // The next two fields adjust what the response otherwise takes from the query's OPT record.
-
   /** The query's options to echo if the reply has no OPT record of its own. The `rewrite` plugin sets them. */
   readonly repeatedOptions?: readonly EdnsOption[]
   /** A UDP size below the query's, which the reply advertises and must fit. The `bufsize` plugin sets it. */
   readonly udpSize?: number
-
   /**
    * The records in wire format, which saves decoding an upstream's response. If set, `answer`, `authority` and
    * `additional` are empty. Only plugins and callers that opt in with their `acceptsEncoded` flag receive such replies.
@@ -122,7 +118,7 @@ export function mapRecords(reply: Reply, edit: (record: DnsRecord) => DnsRecord)
 const extendedErrorOptionCode = 15
 
 /** Returns the reply fields that attach an Extended DNS Error (RFC 8914). */
-export function extendedErrorFields(infoCode: number, text = ''): Pick<Reply, 'ednsOptions' | 'saysDnssecOk'> {
+export function extendedError(infoCode: number, text = ''): Pick<Reply, 'ednsOptions' | 'saysDnssecOk'> {
   const data = new Uint8Array(2 + text.length)
   data[0] = infoCode >> 8
   data[1] = infoCode & 0xff

@@ -3,7 +3,7 @@
 // validates nothing, so a record is rejected unless decoding its bytes gives the same values back.
 
 import { type Answer, decode, encode } from 'dns-packet'
-import { hostFamilyOf } from '../kube/go-ip.ts'
+import { recordFamily } from '../kube/go-ip.ts'
 import { isValidName } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
@@ -15,7 +15,7 @@ import { decodeMessage } from '../wire/decode-message.ts'
  */
 export function toDnsRecord(record: Answer | DnsRecord): DnsRecord {
   if (!isPacketRecord(record)) return record
-  const converted = isEncodable(record) ? convertViaWireFormat(record) : undefined
+  const converted = isEncodable(record) ? convert(record) : undefined
   if (converted !== undefined) return converted
   throw new Error(`expected a valid ${record.type} record of dns-packet, got ${JSON.stringify(record).slice(0, 160)}`)
 }
@@ -28,19 +28,19 @@ function isPacketRecord(record: Answer | DnsRecord): record is Answer {
 function isEncodable(record: Answer): boolean {
   if (record.type === 'OPT' || typeof record.name !== 'string' || !isValidName(record.name)) return false
   if (record.type !== 'A' && record.type !== 'AAAA') return record.data !== undefined
-  // `hostFamilyOf` returns `name` for text that is not an IP address.
-  const isAddress = typeof record.data === 'string' && hostFamilyOf(record.data) !== 'name'
+  // `recordFamily` returns `name` for text that is not an IP address.
+  const isAddress = typeof record.data === 'string' && recordFamily(record.data) !== 'name'
   if (!isAddress) return false
   return record.type === (record.data.includes(':') ? 'AAAA' : 'A')
 }
 
-function convertViaWireFormat(record: Answer): DnsRecord | undefined {
+function convert(record: Answer): DnsRecord | undefined {
   try {
     const bytes = encode({ type: 'response', answers: [record] })
     // Skip comparing an IPv6 address, because it has many valid notations.
-    const originalRecord = record.type === 'AAAA' ? { ...record, data: undefined } : record
+    const given = record.type === 'AAAA' ? { ...record, data: undefined } : record
     // dns-packet's `decode` serves only the comparison. The server's own `decodeMessage` builds the result.
-    return survivesRoundTrip(originalRecord, decode(bytes).answers?.[0]) ? decodeMessage(bytes)?.answer[0] : undefined
+    return survivesRoundTrip(given, decode(bytes).answers?.[0]) ? decodeMessage(bytes)?.answer[0] : undefined
   } catch {
     // dns-packet throws plain errors for data that it cannot encode or decode.
     return undefined
@@ -48,17 +48,17 @@ function convertViaWireFormat(record: Answer): DnsRecord | undefined {
 }
 
 /**
- * Reports whether `decoded` preserves `original`. It ignores letter case, and allows for what decoding does: adding
+ * Reports whether `decoded` preserves `given`. It ignores letter case, and allows for what decoding does: adding
  * defaults, dropping the final dot of a name, sorting lists of types, and returning TXT data as a list of Buffers.
  */
-function survivesRoundTrip(original: unknown, decoded: unknown): boolean {
-  if (original === undefined) return true
+function survivesRoundTrip(given: unknown, decoded: unknown): boolean {
+  if (given === undefined) return true
   if (Array.isArray(decoded))
-    return [original].flat().every((item) => decoded.some((other) => survivesRoundTrip(item, other)))
-  if (typeof original !== 'object' || original === null || original instanceof Uint8Array)
-    return normalizedText(original) === normalizedText(decoded)
+    return [given].flat().every((item) => decoded.some((other) => survivesRoundTrip(item, other)))
+  if (typeof given !== 'object' || given === null || given instanceof Uint8Array)
+    return normalizedText(given) === normalizedText(decoded)
   const fields = new Map(Object.entries(decoded ?? {}))
-  return Object.entries(original).every(([key, value]) => survivesRoundTrip(value, fields.get(key)))
+  return Object.entries(given).every(([key, value]) => survivesRoundTrip(value, fields.get(key)))
 }
 
 function normalizedText(value: unknown): string {

@@ -26,7 +26,7 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
       const hint = nearestWord(propertyToken.text, Object.keys(properties))
       // A plugin may have its own message, with `%` for the name. A replacer function keeps `$` in the name literal.
       const text = (unknownProperty ?? "unknown property '%'").replace('%', () => propertyToken.text)
-      return pluginProblem(name, `${text}${didYouMeanSuffix(hint)}`, propertyToken)
+      return pluginProblem(name, `${text}${hintText(hint)}`, propertyToken)
     }
     for (const line of directive.block ?? []) {
       const spec = Object.hasOwn(properties, line.name.text) ? properties[line.name.text] : undefined
@@ -44,7 +44,7 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
 }
 
 /** Formats a suggestion such as `, did you mean 'kubernetes'?`. Returns an empty string if there is none. */
-export function didYouMeanSuffix(hint: string | undefined): string {
+export function hintText(hint: string | undefined): string {
   return hint === undefined ? '' : `, did you mean '${hint}'?`
 }
 

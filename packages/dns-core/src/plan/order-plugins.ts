@@ -22,10 +22,9 @@ export function orderPlugins(customPlugins: readonly AnyPluginDefinition[]): rea
     if (name === 'import' || ordered.some((known) => known.name === name)) {
       throw new Error(`a plugin named ${name} already exists`)
     }
-    const insertIndex = ordered.findIndex((known) => known.name === before)
-    if (insertIndex < 0)
-      throw new Error(`plugin ${name} cannot run before ${JSON.stringify(before)}: there is no such plugin`)
-    ordered.splice(insertIndex, 0, plugin)
+    const at = ordered.findIndex((known) => known.name === before)
+    if (at < 0) throw new Error(`plugin ${name} cannot run before ${JSON.stringify(before)}: there is no such plugin`)
+    ordered.splice(at, 0, plugin)
   }
   return ordered
 }

@@ -9,8 +9,7 @@ import type { BlockFacts, BlockKey, CorefileBlock, Directive, DirectiveToken } f
 import { type Corefile, type CorefileSurroundings, parseCorefile } from '../corefile/parse.ts'
 import { parseBlockKey } from '../corefile/zones.ts'
 import { unsupportedPlugins } from '../plugins/registry.ts'
-import { checkDirectives, didYouMeanSuffix } from './check-directives.ts'
-import { duplicateZoneProblems } from './duplicate-zones.ts'
+import { checkDirectives, hintText } from './check-directives.ts'
 import { orderPlugins } from './order-plugins.ts'
 
 /** One plugin of a block with its configuration. */
@@ -65,7 +64,7 @@ export function serverPlans(text: string, options: PlanOptions): ServerPlans {
   // All available plugins, built-in and custom, in chain order.
   const registry = orderPlugins(options.plugins ?? [])
   const value = corefile.blocks.map((block) => planBlock(block, options, registry, problems))
-  problems.push(...duplicateZoneProblems(value))
+  problems.push(...overlapProblems(value))
   return { value, problems }
 }
 
@@ -75,7 +74,7 @@ function planBlock(
   registry: readonly AnyPluginDefinition[],
   problems: Problem[],
 ): ServerPlan {
-  const keys = block.keys.flatMap((token) => parseKeyToken(token, options.defaultPort, problems))
+  const keys = block.keys.flatMap((token) => keysOf(token, options.defaultPort, problems))
   const root = block.directives.find((d) => d.name.text === 'root')?.args[0]?.text
   const blockInfo: BlockFacts = {
     zones: [...new Set(keys.map((key) => key.zone))],
@@ -84,18 +83,18 @@ function planBlock(
     root: root ?? options.root,
     defaultPort: options.defaultPort,
   }
-  problems.push(...block.directives.flatMap((directive) => unknownDirectiveProblems(directive, registry)))
+  problems.push(...block.directives.flatMap((directive) => unknownDirective(directive, registry)))
   const plugins = registry.flatMap((definition): PlannedPlugin[] => {
     const directives = block.directives.filter((d) => d.name.text === definition.name)
     if (directives.length === 0) return []
-    return [{ definition, config: configurePlugin(definition, directives, blockInfo, problems) }]
+    return [{ definition, config: configure(definition, directives, blockInfo, problems) }]
   })
   const source = [block.keys.map((key) => key.text), block.directives.map(tokensOf)]
-  return { facts: blockInfo, plugins, bind: bindAddressesOf(plugins), source }
+  return { facts: blockInfo, plugins, bind: bindOf(plugins), source }
 }
 
 /** Parses one key. It can yield several, because a CIDR may cover several reverse zones. */
-function parseKeyToken(token: DirectiveToken, defaultPort: number, problems: Problem[]): readonly BlockKey[] {
+function keysOf(token: DirectiveToken, defaultPort: number, problems: Problem[]): readonly BlockKey[] {
   const parsed = parseBlockKey(token.text, defaultPort)
   if ('error' in parsed) {
     problems.push(corefileProblem(parsed.error, token, 'DNS_BLOCK_KEY'))
@@ -109,7 +108,7 @@ function parseKeyToken(token: DirectiveToken, defaultPort: number, problems: Pro
 }
 
 /** Returns a plugin's configuration, or `undefined` if its directives are malformed. Errors are added to `problems`. */
-function configurePlugin(
+function configure(
   definition: AnyPluginDefinition,
   directives: readonly Directive[],
   block: BlockFacts,
@@ -130,14 +129,14 @@ function configurePlugin(
 }
 
 /** Returns a problem if the directive names no available plugin, or else an empty list. */
-function unknownDirectiveProblems({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
+function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
   const pluginNames = registry.map((definition) => definition.name)
   if (pluginNames.includes(name.text)) return []
   if (unsupportedPlugins.includes(name.text))
     return [corefileProblem(`plugin '${name.text}' is known but not supported`, name, 'DNS_UNKNOWN_DIRECTIVE')]
   // CoreDNS 1.5 replaced `proxy`, which many older examples still use.
   const suggestion = name.text === 'proxy' ? 'forward' : nearestWord(name.text, pluginNames)
-  const text = `Unknown directive '${name.text}'${didYouMeanSuffix(suggestion)}`
+  const text = `Unknown directive '${name.text}'${hintText(suggestion)}`
   return [
     {
       ...corefileProblem(text, name, 'DNS_UNKNOWN_DIRECTIVE'),
@@ -150,7 +149,41 @@ function tokensOf({ name, args, block }: Directive): unknown {
   return [name.text, args.map((arg) => arg.text), (block ?? []).map(tokensOf)]
 }
 
-function bindAddressesOf(plugins: readonly PlannedPlugin[]): readonly string[] {
+function bindOf(plugins: readonly PlannedPlugin[]): readonly string[] {
   const config = plugins.find(({ definition }) => definition.name === 'bind')?.config
   return (config as { readonly addresses?: readonly string[] } | undefined)?.addresses ?? []
+}
+
+/** An empty `bind` list means all addresses, and so overlaps with any other. */
+function bindsOverlap(a: readonly string[], b: readonly string[]): boolean {
+  if (a.length === 0 || b.length === 0) return true
+  return a.some((address) => b.includes(address))
+}
+
+/**
+ * Reports each zone that is defined twice with the same port and transport on overlapping addresses. A block with a
+ * `view` serves only the queries that match it, so it may share its zone with any other block.
+ */
+function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
+  const bindsByKey = new Map<string, readonly string[][]>()
+  const problems: Problem[] = []
+  for (const plan of plans) {
+    const hasView = plan.facts.directives.includes('view')
+    const blockKeys = new Set<string>()
+    for (const { scheme, zone, port } of plan.facts.keys) {
+      const key = `${scheme}://${zone}:${port}`
+      const earlierBinds = bindsByKey.get(key) ?? []
+      const isAlreadyDefined = blockKeys.has(key) || earlierBinds.some((bind) => bindsOverlap(bind, plan.bind))
+      if (isAlreadyDefined && !hasView) {
+        const object = { kind: 'Corefile', name: key }
+        const message = `cannot serve ${key} - it is already defined`
+        const fallback = 'the configuration is not used'
+        problems.push({ code: 'DNS_BLOCK_KEY', severity: 'error', object, path: '', message, fallback })
+      }
+      blockKeys.add(key)
+      // A block with a view is not recorded, so that it does not conflict with later blocks.
+      if (!hasView) bindsByKey.set(key, [...earlierBinds, [...plan.bind]])
+    }
+  }
+  return problems
 }

@@ -6,17 +6,18 @@
 //   }
 
 import { type Cidr, contains, parseCidr, parseIp } from '@kubewire/kube-model'
+import { anyArguments } from '../chain/arity.ts'
 import type { ServerFacts } from '../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Ports } from '../chain/ports.ts'
 import type { Directive, DirectiveToken } from '../corefile/directive.ts'
-import { foldName, longestMatchingZone, type Name } from '../message/name.ts'
-import { drop, next, type Outcome, replyOutcome } from '../message/outcome.ts'
+import { foldName, longestZone, type Name } from '../message/name.ts'
+import { drop, next, type Outcome, replied } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
-import { emptyReply, extendedErrorFields } from '../message/reply.ts'
+import { emptyReply, extendedError } from '../message/reply.ts'
 import { parseTypeMnemonic } from './shared/mnemonics.ts'
-import { zonesOrBlockDefault } from './shared/zone-arguments.ts'
+import { zonesOrBlock } from './shared/zone-arguments.ts'
 
 /** `block` answers REFUSED, `filter` answers NOERROR without records, and `drop` sends no response. */
 type Action = 'allow' | 'block' | 'filter' | 'drop'
@@ -35,23 +36,23 @@ interface AclRule {
 }
 
 /** Extended DNS errors (RFC 8914 §4.16, §4.18). */
-const blockedEdeCode = 15
-const filteredEdeCode = 17
+const blockedError = 15
+const filteredError = 17
 
 export const acl: PluginDefinition<readonly AclRule[]> = definePlugin({
   name: 'acl',
   summary: 'Allows, blocks, filters or drops queries by type and client.',
   syntax: '[ZONES...]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
-  // `undefined` turns off the generic check of `NAME ARGS` lines. The lines are policies, which `parsePolicy` checks.
+  args: anyArguments,
+  // `undefined` turns off the generic check of `NAME ARGS` lines. The lines are policies, which `policyOf` checks.
   properties: undefined,
   configure: (input) =>
     input.directives.map((directive) => ({
-      zones: zonesOrBlockDefault(input, directive.args),
-      policies: (directive.block ?? []).map((line) => parsePolicy(input, line)),
+      zones: zonesOrBlock(input, directive.args),
+      policies: (directive.block ?? []).map((line) => policyOf(input, line)),
     })),
   create: (rules, ports) => ({
-    handle: (query, context) => applyAclRules(rules, query, context.server, ports),
+    handle: (query, context) => decide(rules, query, context.server, ports),
     // The server may answer a repeated query from stored bytes without calling the plugins that are transparent. This
     // one must see every query, because its result depends on the client.
     isTransparent: false,
@@ -59,7 +60,7 @@ export const acl: PluginDefinition<readonly AclRule[]> = definePlugin({
 })
 
 /** Parses a line of the form `ACTION [type TYPES...] [net CIDRS...]`. */
-function parsePolicy(input: ConfigureInput, line: Directive): Policy {
+function policyOf(input: ConfigureInput, line: Directive): Policy {
   const action = line.name.text.toLowerCase()
   if (action !== 'allow' && action !== 'block' && action !== 'filter' && action !== 'drop') {
     input.fail(
@@ -72,8 +73,8 @@ function parsePolicy(input: ConfigureInput, line: Directive): Policy {
   const { types, nets } = splitSections(input, line)
   return {
     action,
-    types: types.some(({ text }) => text === '*') ? [] : types.flatMap((token) => parseQueryType(input, token)),
-    nets: nets.some(({ text }) => text === '*') ? [] : nets.flatMap((token) => parseClientNetwork(input, token)),
+    types: types.some(({ text }) => text === '*') ? [] : types.flatMap((token) => typeOf(input, token)),
+    nets: nets.some(({ text }) => text === '*') ? [] : nets.flatMap((token) => netOf(input, token)),
   }
 }
 
@@ -105,14 +106,14 @@ function isSectionKeyword(text: string): boolean {
 }
 
 /** Parses a query type such as `AAAA`. If it is invalid, reports the error and returns an empty list. */
-function parseQueryType(input: ConfigureInput, token: DirectiveToken): number[] {
+function typeOf(input: ConfigureInput, token: DirectiveToken): number[] {
   const type = parseTypeMnemonic(token.text)
   if (type === undefined) input.fail(`unexpected token ${JSON.stringify(token.text)}; expect legal QTYPE`, token)
   return type === undefined ? [] : [type]
 }
 
 /** Parses a CIDR or a single address. If it is invalid, reports the error and returns an empty list. */
-function parseClientNetwork(input: ConfigureInput, token: DirectiveToken): Cidr[] {
+function netOf(input: ConfigureInput, token: DirectiveToken): Cidr[] {
   const { text } = token
   const prefix = text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`
   const cidr = parseCidr(prefix)
@@ -120,11 +121,11 @@ function parseClientNetwork(input: ConfigureInput, token: DirectiveToken): Cidr[
   return cidr === undefined ? [] : [cidr]
 }
 
-function applyAclRules(rules: readonly AclRule[], query: Query, server: ServerFacts, ports: Ports): Outcome {
+function decide(rules: readonly AclRule[], query: Query, server: ServerFacts, ports: Ports): Outcome {
   const name = foldName(query.name)
   const ip = parseIp(query.client.address)
   for (const rule of rules) {
-    const zone = longestMatchingZone(rule.zones, name)
+    const zone = longestZone(rule.zones, name)
     if (zone === undefined) continue
     const policy = rule.policies.find(({ types, nets }) => {
       const matchesClient = nets.length === 0 || (ip !== undefined && nets.some((net) => contains(net, ip)))
@@ -138,10 +139,10 @@ function applyAclRules(rules: readonly AclRule[], query: Query, server: ServerFa
         return drop
       case 'block':
         ports.metrics.add('coredns_acl_blocked_requests_total', labels)
-        return replyOutcome({ ...emptyReply, rcode: rcode.REFUSED, ...extendedErrorFields(blockedEdeCode) })
+        return replied({ ...emptyReply, rcode: rcode.REFUSED, ...extendedError(blockedError) })
       case 'filter':
         ports.metrics.add('coredns_acl_filtered_requests_total', labels)
-        return replyOutcome({ ...emptyReply, ...extendedErrorFields(filteredEdeCode) })
+        return replied({ ...emptyReply, ...extendedError(filteredError) })
       case 'allow':
         ports.metrics.add('coredns_acl_allowed_requests_total', [server.server, server.view])
         return next

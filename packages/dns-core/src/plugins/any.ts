@@ -1,7 +1,8 @@
 // The `any` plugin: answers ANY queries with a single HINFO record instead of all records (RFC 8482).
 
+import { noArguments } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { next, replyOutcome } from '../message/outcome.ts'
+import { next, replied } from '../message/outcome.ts'
 import { rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply } from '../message/reply.ts'
 
@@ -9,7 +10,7 @@ export const any: PluginDefinition<null> = definePlugin({
   name: 'any',
   summary: 'Answers ANY queries with a short HINFO record.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {},
   takesNoBlock: true,
   configure: () => null,
@@ -20,7 +21,7 @@ export const any: PluginDefinition<null> = definePlugin({
       const data = { kind: 'text', strings } as const
       // The TTL is the number of the RFC.
       const answer = [{ name: query.name, type: rrType.HINFO, class: rrClass.IN, ttlSeconds: 8482, data }]
-      return replyOutcome({ ...emptyReply, answer })
+      return replied({ ...emptyReply, answer })
     },
     // The server may answer a repeated query from a stored response, without running the plugins. These two members say
     // that this plugin is safe to bypass: it never edits the replies of later plugins (`isTransparent`), and it handles

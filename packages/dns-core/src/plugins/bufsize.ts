@@ -1,9 +1,10 @@
 // The `bufsize` plugin: caps the UDP size that clients advertise (RFC 6891), to avoid IP fragmentation.
 
+import { optionalArgument } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { editReply, whenResolved } from '../message/outcome.ts'
+import { editReply, whenReady } from '../message/outcome.ts'
 import { withMaxUdpSize } from '../message/query.ts'
-import { parseIntegerOrError } from './shared/number-arguments.ts'
+import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /** The largest DNS message that fits the minimum IPv6 MTU: 1280 bytes, less 48 for the IPv6 and UDP headers. */
 const defaultBytes = 1232
@@ -12,7 +13,7 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
   name: 'bufsize',
   summary: 'Lowers the advertised size of UDP replies.',
   syntax: '[SIZE]',
-  args: { min: 0, max: 1 },
+  args: optionalArgument,
   properties: {},
   configure(input) {
     const token = input.directives[0]?.args[0]
@@ -29,7 +30,7 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
       const cappedQuery = withMaxUdpSize(query, bytes)
       if (cappedQuery === query) return context.next(query)
       // The reply must also advertise and fit the lower size. So must the error reply that is built from a failure.
-      return whenResolved(context.next(cappedQuery), (outcome) => {
+      return whenReady(context.next(cappedQuery), (outcome) => {
         if (outcome.kind === 'fail') return { ...outcome, udpSize: bytes }
         return editReply(outcome, (reply) => ({ ...reply, udpSize: bytes }))
       })

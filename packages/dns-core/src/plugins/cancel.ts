@@ -2,8 +2,9 @@
 // those plugins, and their late result is discarded.
 
 import { parseGoDuration } from '@kubewire/kube-model'
+import { optionalArgument } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { failOutcome, type Outcome } from '../message/outcome.ts'
+import { failed, type Outcome } from '../message/outcome.ts'
 import { rcode } from '../message/record-types.ts'
 
 /** CoreDNS's default, just above the 5 s after which a client's resolver usually gives up. */
@@ -13,7 +14,7 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
   name: 'cancel',
   summary: 'Answers SERVFAIL when a query exceeds a timeout.',
   syntax: '[TIMEOUT]',
-  args: { min: 0, max: 1 },
+  args: optionalArgument,
   properties: {},
   configure(input) {
     const token = input.directives[0]?.args[0]
@@ -35,7 +36,7 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
       if (!(outcome instanceof Promise)) return outcome
       return new Promise<Outcome>((resolve, reject) => {
         const cancelTimer = ports.schedule(timeoutMs, () =>
-          resolve(failOutcome(rcode.SERVFAIL, 'context deadline exceeded')),
+          resolve(failed(rcode.SERVFAIL, 'context deadline exceeded')),
         )
         outcome.then(
           (value) => {

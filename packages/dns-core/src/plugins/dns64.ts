@@ -2,10 +2,11 @@
 // of RFC 6052).
 
 import { type Cidr, contains, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'
+import { noArguments, oneArgument, optionalArgument } from '../chain/arity.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { DirectiveToken } from '../corefile/directive.ts'
 import { foldName } from '../message/name.ts'
-import { failOutcome, replyOutcome, whenResolved } from '../message/outcome.ts'
+import { failed, replied, whenReady } from '../message/outcome.ts'
 import { type Query, withQuestion } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { rcode, rrClass, rrType } from '../message/record-types.ts'
@@ -14,7 +15,7 @@ import { emptyReply, type Reply } from '../message/reply.ts'
 interface Dns64Config {
   readonly prefix: Cidr
   readonly translatesAll: boolean
-  readonly allowsIpv4Clients: boolean
+  readonly allowsIpv4: boolean
 }
 
 const wellKnownPrefix = parseCidr('64:ff9b::/96') as Cidr
@@ -23,19 +24,17 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
   name: 'dns64',
   summary: 'Synthesizes AAAA records from A records.',
   syntax: '[PREFIX]',
-  args: { min: 0, max: 1 },
+  args: optionalArgument,
   properties: {
-    prefix: { min: 1, max: 1, syntax: 'PREFIX', summary: 'Prefix of the addresses, default 64:ff9b::/96.' },
+    prefix: { ...oneArgument, syntax: 'PREFIX', summary: 'Prefix of the addresses, default 64:ff9b::/96.' },
     translate_all: {
-      min: 0,
-      max: 0,
+      ...noArguments,
       readsExtraArgumentAsProperty: true,
       syntax: '',
       summary: 'Synthesizes records even where AAAA records exist.',
     },
     allow_ipv4: {
-      min: 0,
-      max: 0,
+      ...noArguments,
       readsExtraArgumentAsProperty: true,
       syntax: '',
       summary: 'Synthesizes records for IPv4 clients too.',
@@ -48,25 +47,21 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
     const lines = prefixArg === undefined ? (directive?.block ?? []) : []
     const has = (name: string): boolean => lines.some((line) => line.name.text === name)
     const token = prefixArg ?? lines.find((line) => line.name.text === 'prefix')?.args[0]
-    return {
-      prefix: parsePrefix(input, token),
-      translatesAll: has('translate_all'),
-      allowsIpv4Clients: has('allow_ipv4'),
-    }
+    return { prefix: prefixOf(input, token), translatesAll: has('translate_all'), allowsIpv4: has('allow_ipv4') }
   },
   create: (config, ports) => ({
     handle(query, context) {
-      const isEligibleClient = config.allowsIpv4Clients || query.client.address.includes(':')
+      const isEligibleClient = config.allowsIpv4 || query.client.address.includes(':')
       if (!isEligibleClient || query.type !== rrType.AAAA || query.class !== rrClass.IN) return context.next(query)
-      // `context.next` passes the query to the later plugins. `whenResolved` waits for the result if it is a promise.
-      return whenResolved(context.next(query), (outcome) => {
+      // `context.next` passes the query to the later plugins. `whenReady` waits for the result if it is a promise.
+      return whenReady(context.next(query), (outcome) => {
         if (outcome.kind !== 'reply' || !needsSynthesis(config, outcome.reply)) return outcome
         const aQuery = withQuestion(query, foldName(query.name), rrType.A)
         // Unlike `context.next`, `context.lookup` resolves the query through the whole server.
-        return whenResolved(context.lookup(aQuery), (aReply) => {
-          if (aReply === undefined) return failOutcome(rcode.SERVFAIL, 'dns64: upstream returned no response')
+        return whenReady(context.lookup(aQuery), (aReply) => {
+          if (aReply === undefined) return failed(rcode.SERVFAIL, 'dns64: upstream returned no response')
           ports.metrics.add('coredns_dns64_requests_translated_total', [context.server.server])
-          return replyOutcome(synthesizeReply(config, query, outcome.reply, aReply))
+          return replied(translate(config, query, outcome.reply, aReply))
         })
       })
     },
@@ -74,7 +69,7 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
 })
 
 /** Parses the prefix. `fail` and `failPlain` reject the Corefile but do not throw, so a prefix is still returned. */
-function parsePrefix(input: ConfigureInput, token: DirectiveToken | undefined): Cidr {
+function prefixOf(input: ConfigureInput, token: DirectiveToken | undefined): Cidr {
   if (token === undefined) return wellKnownPrefix
   const prefix = parseCidr(token.text)
   if (prefix === undefined) {
@@ -102,7 +97,7 @@ function needsSynthesis(config: Dns64Config, reply: Reply): boolean {
  * Builds the synthesized reply from `aaaaReply`, the reply to the client's query, and `aReply`, the reply to the
  * internal A query.
  */
-function synthesizeReply(config: Dns64Config, { edns }: Query, aaaaReply: Reply, aReply: Reply): Reply {
+function translate(config: Dns64Config, { edns }: Query, aaaaReply: Reply, aReply: Reply): Reply {
   const soa = aaaaReply.authority.findLast((record) => record.type === rrType.SOA)
   // The TTL is capped by that of the negative AAAA response, or at 600 s if it has no SOA (RFC 6147 §5.1.7).
   const maxTtl = soa?.ttlSeconds ?? 600
@@ -110,7 +105,7 @@ function synthesizeReply(config: Dns64Config, { edns }: Query, aaaaReply: Reply,
     ...emptyReply,
     rcode: aReply.rcode,
     truncated: aReply.truncated,
-    answer: aReply.answer.map((record) => synthesizeAaaaRecord(config.prefix, record, maxTtl)),
+    answer: aReply.answer.map((record) => translateRecord(config.prefix, record, maxTtl)),
     authority: aReply.authority,
     additional: aReply.additional,
     // COMPAT: for an EDNS query, CoreDNS copies the OPT record of the A reply into the synthesized reply. Its options
@@ -127,19 +122,19 @@ function synthesizeReply(config: Dns64Config, { edns }: Query, aaaaReply: Reply,
   }
 }
 
-function synthesizeAaaaRecord(prefix: Cidr, record: DnsRecord, maxTtl: number): DnsRecord {
+function translateRecord(prefix: Cidr, record: DnsRecord, maxTtl: number): DnsRecord {
   if (record.type !== rrType.A || record.data.kind !== 'address') return record
   const ttlSeconds = Math.min(record.ttlSeconds, maxTtl)
   return {
     ...record,
     type: rrType.AAAA,
     ttlSeconds,
-    data: { kind: 'address', address: embedIpv4Address(prefix, record.data.address) },
+    data: { kind: 'address', address: embed(prefix, record.data.address) },
   }
 }
 
 /** Embeds an IPv4 address in the prefix. Bits 64 to 71 stay zero (RFC 6052 §2.2). */
-function embedIpv4Address(prefix: Cidr, address: string): string {
+function embed(prefix: Cidr, address: string): string {
   const ip = parseIp(address)
   if (ip === undefined || contains(prefix, ip)) return address
   let value = prefix.first

@@ -4,10 +4,10 @@
 // but the result of `configure` is then discarded. Each plugin is `isTransparent`: it changes no answer, so the server
 // may resend a stored response without calling it.
 
+import { noArguments, oneArgument, optionalArgument } from '../chain/arity.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { parseDurationOrError, readDurationArgument } from './shared/number-arguments.ts'
-import { pathAtRoot } from './shared/zone-arguments.ts'
+import { durationArgument, parseDurationOrError, pathAtRoot } from './shared/zone-arguments.ts'
 
 /** Settings of the health plugin. */
 export interface HealthConfig {
@@ -38,9 +38,9 @@ export const health: PluginDefinition<HealthConfig> = definePlugin({
   name: 'health',
   summary: 'Serves /health over HTTP.',
   syntax: '[ADDRESS]',
-  args: { min: 0, max: 1 },
-  properties: { lameduck: { min: 1, max: 1, syntax: 'DURATION', summary: 'Keeps serving this long before shutdown.' } },
-  configure: (input) => ({ address: parseListenAddress(input, ':8080'), lameduckMs: parseLameduckMs(input) }),
+  args: optionalArgument,
+  properties: { lameduck: { ...oneArgument, syntax: 'DURATION', summary: 'Keeps serving this long before shutdown.' } },
+  configure: (input) => ({ address: addressOf(input, ':8080'), lameduckMs: lameduckOf(input) }),
   create: () => ({ isTransparent: true }),
 })
 
@@ -48,12 +48,11 @@ export const ready: PluginDefinition<ReadyConfig> = definePlugin({
   name: 'ready',
   summary: 'Serves /ready over HTTP.',
   syntax: '[ADDRESS]',
-  args: { min: 0, max: 1 },
+  args: optionalArgument,
   isOnce: true,
   properties: {
     monitor: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'until-ready|continuously',
       summary: 'Whether readiness is still checked after the first success.',
     },
@@ -65,7 +64,7 @@ export const ready: PluginDefinition<ReadyConfig> = definePlugin({
       input.fail(`monitor type '${monitor}' not supported`, line.end)
     }
     return {
-      address: parseListenAddress(input, ':8181'),
+      address: addressOf(input, ':8181'),
       monitor: monitor === 'continuously' ? 'continuously' : 'until-ready',
     }
   },
@@ -76,13 +75,12 @@ export const prometheus: PluginDefinition<PrometheusConfig> = definePlugin({
   name: 'prometheus',
   summary: 'Serves /metrics over HTTP.',
   syntax: '[ADDRESS]',
-  args: { min: 0, max: 1 },
+  args: optionalArgument,
   isOnce: true,
   properties: {
-    runtime_metrics: { min: 0, max: 0, syntax: '', summary: 'Accepted; metrics of the Go runtime do not exist here.' },
+    runtime_metrics: { ...noArguments, syntax: '', summary: 'Accepted; metrics of the Go runtime do not exist here.' },
     tls: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'FILE',
       summary: 'Serves HTTPS, configured by a Prometheus web configuration file.',
     },
@@ -93,7 +91,7 @@ export const prometheus: PluginDefinition<PrometheusConfig> = definePlugin({
     const [tlsLine, repeatedTlsLine] = propertyLines(input, 'tls')
     if (repeatedTlsLine !== undefined) input.fail('tls block already specified', repeatedTlsLine.end)
     const file = tlsLine?.args[0]?.text
-    const address = parseListenAddress(input, 'localhost:9153')
+    const address = addressOf(input, 'localhost:9153')
     // The empty root leaves the path as written, so the `root` plugin does not affect it.
     return file === undefined ? { address } : { address, tlsConfig: pathAtRoot('', file) }
   },
@@ -110,8 +108,8 @@ export const reload: PluginDefinition<ReloadConfig> = definePlugin({
   properties: {},
   configure(input) {
     const [interval, jitter] = input.directives[0]?.args ?? []
-    const intervalMs = readDurationArgument(input, interval) ?? 30_000
-    const jitterMs = readDurationArgument(input, jitter) ?? (interval === undefined ? 15_000 : intervalMs / 2)
+    const intervalMs = durationArgument(input, interval) ?? 30_000
+    const jitterMs = durationArgument(input, jitter) ?? (interval === undefined ? 15_000 : intervalMs / 2)
     if (interval !== undefined && intervalMs < 2000)
       input.fail('interval value must be greater or equal to 2s', interval)
     if (jitter !== undefined && jitterMs !== 0 && jitterMs < 1000) {
@@ -126,7 +124,7 @@ export const reload: PluginDefinition<ReloadConfig> = definePlugin({
  * Returns the directive's `HOST:PORT` argument, or `defaultAddress` if it has none. It reports an error if the port is
  * missing, or if an IPv6 host lacks its brackets, as in `::1:8080`.
  */
-function parseListenAddress(input: ConfigureInput, defaultAddress: string): string {
+function addressOf(input: ConfigureInput, defaultAddress: string): string {
   const text = input.directives[0]?.args[0]?.text
   if (text === undefined) return defaultAddress
   const hasPort = /:[^:\]]*$/.test(text)
@@ -136,7 +134,7 @@ function parseListenAddress(input: ConfigureInput, defaultAddress: string): stri
   return text
 }
 
-function parseLameduckMs(input: ConfigureInput): number {
+function lameduckOf(input: ConfigureInput): number {
   const text = propertyLines(input, 'lameduck')[0]?.args[0]?.text
   if (text === undefined) return 0
   // The result is the duration in milliseconds, or an error message.

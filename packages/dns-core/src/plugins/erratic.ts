@@ -1,40 +1,40 @@
 // The `erratic` plugin: simulates an unreliable server for testing clients, by dropping, delaying and truncating
 // replies (CoreDNS plugin/erratic).
 
+import { anyArguments, noArguments, optionalArgument } from '../chain/arity.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { drop, type Eventually, failOutcome, type Outcome, replyOutcome, whenResolved } from '../message/outcome.ts'
+import { drop, type Eventually, failed, type Outcome, replied, whenReady } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { addressRecord, type DnsRecord, nameRecord } from '../message/record.ts'
 import { rcode, rrClass, rrType } from '../message/record-types.ts'
 import { authoritativeReply } from '../message/reply.ts'
-import { readDurationWithoutPosition, readIntegerWithoutPosition } from './shared/number-arguments.ts'
+import { plainDuration, plainInteger } from './shared/zone-arguments.ts'
 
 interface ErraticConfig {
-  /** Every Nth query is dropped, starting with the first. Here and in `delayEvery`, 0 means never. */
+  /** Every Nth query is dropped, starting with the first. Here and in the other `…Every` fields, 0 means never. */
   readonly dropEvery: number
   readonly delayEvery: number
   readonly delayMs: number
-  /** The AMOUNT of `truncate`. A reply is truncated if the query's number has none of these bits. 0 means never. */
-  readonly truncateMask: number
-  readonly sendsLargeAnswers: boolean
+  /** Despite its name, this is applied as a bit mask; see `handle`. */
+  readonly truncateEvery: number
+  readonly isLarge: boolean
 }
 
 /** The number of copies of the A record with `large`. */
-const largeAnswerRecordCount = 30
+const largeCount = 30
 
 export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
   name: 'erratic',
   summary: 'Drops, delays and truncates replies, for tests of clients.',
   syntax: '',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   properties: {
-    drop: { min: 0, max: 1, syntax: '[AMOUNT]', summary: 'Drops one of this many queries, default 2.' },
+    drop: { ...optionalArgument, syntax: '[AMOUNT]', summary: 'Drops one of this many queries, default 2.' },
     delay: { min: 0, max: 2, syntax: '[AMOUNT [DURATION]]', summary: 'Delays one of this many, default 2 by 100ms.' },
-    truncate: { min: 0, max: 1, syntax: '[AMOUNT]', summary: 'Truncates one of this many, default 2.' },
+    truncate: { ...optionalArgument, syntax: '[AMOUNT]', summary: 'Truncates one of this many, default 2.' },
     large: {
-      min: 0,
-      max: 0,
+      ...noArguments,
       readsExtraArgumentAsProperty: true,
       syntax: '',
       summary: 'Repeats the address in answers to A, 30 times.',
@@ -43,15 +43,15 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
   configure(input) {
     const lines = input.directives.flatMap(({ block = [] }) => block)
     const last = (name: string): Directive | undefined => lines.filter((line) => line.name.text === name).pop()
-    const delayEvery = parseAmount(input, last('delay'))
-    const truncateMask = parseAmount(input, last('truncate'))
+    const delayEvery = amountOf(input, last('delay'))
+    const truncateEvery = amountOf(input, last('truncate'))
     const dropLine = last('drop')
     const hasDropAmount = dropLine !== undefined && dropLine.args.length > 0
     // If `drop` is absent or has no amount, every second query is dropped, or none if `delay` or `truncate` is active.
-    const defaultDropEvery = delayEvery > 0 || truncateMask > 0 ? 0 : 2
-    const dropEvery = hasDropAmount ? parseAmount(input, dropLine) : defaultDropEvery
-    const delayMs = readDurationWithoutPosition(input, last('delay')?.args[1]) ?? 100
-    return { dropEvery, delayEvery, delayMs, truncateMask, sendsLargeAnswers: last('large') !== undefined }
+    const defaultDropEvery = delayEvery > 0 || truncateEvery > 0 ? 0 : 2
+    const dropEvery = hasDropAmount ? amountOf(input, dropLine) : defaultDropEvery
+    const delayMs = plainDuration(input, last('delay')?.args[1]) ?? 100
+    return { dropEvery, delayEvery, delayMs, truncateEvery, isLarge: last('large') !== undefined }
   },
   create(config, ports) {
     let count = 0
@@ -62,40 +62,40 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
       handle(query): Eventually<Outcome> {
         const queryNumber = count++
         if (isEveryNth(queryNumber, config.dropEvery)) return drop
-        // `whenResolved` below calls back at once if there is no promise to wait for.
+        // `whenReady` below calls back at once if there is no promise to wait for.
         const wait: Eventually<void> = isEveryNth(queryNumber, config.delayEvery)
           ? new Promise((resolve) => ports.schedule(config.delayMs, resolve))
           : undefined
         // COMPAT: CoreDNS uses a bitwise AND here, not the remainder (plugin/erratic). So `truncate 2` truncates the
         // replies to queries 0, 1, 4, 5 and so on.
-        const truncated = config.truncateMask > 0 && (queryNumber & config.truncateMask) === 0
-        return whenResolved(wait, () => buildFixedAnswer(query, truncated, config.sendsLargeAnswers))
+        const truncated = config.truncateEvery > 0 && (queryNumber & config.truncateEvery) === 0
+        return whenReady(wait, () => answerTo(query, truncated, config.isLarge))
       },
     }
   },
 })
 
-function buildFixedAnswer(query: Query, truncated: boolean, isLarge: boolean): Outcome {
+function answerTo(query: Query, truncated: boolean, isLarge: boolean): Outcome {
   switch (query.type) {
     case rrType.A: {
       const record = addressRecord(query.name, 0, '192.0.2.53')
-      const answer = Array.from({ length: isLarge ? largeAnswerRecordCount : 1 }, () => record)
-      return replyOutcome({ ...authoritativeReply(answer), truncated })
+      const answer = Array.from({ length: isLarge ? largeCount : 1 }, () => record)
+      return replied({ ...authoritativeReply(answer), truncated })
     }
     case rrType.AAAA:
-      return replyOutcome({ ...authoritativeReply([addressRecord(query.name, 0, '2001:db8::53')]), truncated })
+      return replied({ ...authoritativeReply([addressRecord(query.name, 0, '2001:db8::53')]), truncated })
     case rrType.AXFR: {
-      const zone = sampleZoneRecords(query.name)
+      const zone = smallZone(query.name)
       // A truncated transfer omits the closing SOA.
-      return replyOutcome(authoritativeReply(truncated ? zone : [...zone, ...zone.slice(0, 1)]))
+      return replied(authoritativeReply(truncated ? zone : [...zone, ...zone.slice(0, 1)]))
     }
     default:
-      return failOutcome(rcode.SERVFAIL)
+      return failed(rcode.SERVFAIL)
   }
 }
 
 /** Returns the fixed records that are transferred for any zone name (CoreDNS plugin/erratic/xfr.go). */
-function sampleZoneRecords(zone: string): readonly DnsRecord[] {
+function smallZone(zone: string): readonly DnsRecord[] {
   const below = (label: string): string => (zone === '.' ? `${label}.` : `${label}.${zone}`)
   const soa = {
     kind: 'soa',
@@ -117,10 +117,11 @@ function sampleZoneRecords(zone: string): readonly DnsRecord[] {
 }
 
 /** Returns the AMOUNT of a property: 0 if the property is absent, and 2 if it has no number. */
-function parseAmount(input: ConfigureInput, line: Directive | undefined): number {
+function amountOf(input: ConfigureInput, line: Directive | undefined): number {
   if (line === undefined) return 0
-  // `ParseInt` is the Go function that CoreDNS names in its error message.
-  const value = readIntegerWithoutPosition(input, line.args[0], 'ParseInt') ?? 2
+  // The `plain` functions report errors without a Corefile position. `ParseInt` is the Go function that CoreDNS names
+  // in its error message.
+  const value = plainInteger(input, line.args[0], 'ParseInt') ?? 2
   if (value < 0) input.failPlain(`illegal amount value given ${JSON.stringify(line.args[0]?.text)}`)
   return value
 }

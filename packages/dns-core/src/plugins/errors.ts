@@ -2,25 +2,26 @@
 // logged as one summary for each period.
 //
 // `input.fail` rejects the Corefile but does not throw, so parsing continues with placeholder values. `ports` gives the
-// plugin its log and timers. `whenResolved` is `then` for a value that may not be a promise.
+// plugin its log and timers. `whenReady` is `then` for a value that may not be a promise.
 
-import { printGoDuration } from '@kubewire/kube-model'
+import { printGoDuration as goDuration } from '@kubewire/kube-model'
+import { noArguments, optionalArgument } from '../chain/arity.ts'
 import type { Plugin } from '../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Ports } from '../chain/ports.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { compileGoRegexp, type GoRegexp, mustCompile } from '../go/regexp/go-regexp.ts'
 import { foldName } from '../message/name.ts'
-import { whenResolved } from '../message/outcome.ts'
+import { whenReady } from '../message/outcome.ts'
 import { rcode, typeName } from '../message/record-types.ts'
-import { readDurationArgument } from './shared/number-arguments.ts'
+import { durationArgument } from './shared/zone-arguments.ts'
 
 /** One `consolidate` line. */
 interface ConsolidateRule {
   readonly periodMs: number
   readonly pattern: GoRegexp
   /** The pattern as written in the Corefile. */
-  readonly patternText: string
+  readonly text: string
   readonly level: 'warning' | 'error' | 'info' | 'debug'
   /** `show_first`: the first error of each period is also logged in full. */
   readonly showsFirst: boolean
@@ -34,9 +35,9 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
   name: 'errors',
   summary: 'Logs failures of later plugins.',
   syntax: '[stdout]',
-  args: { min: 0, max: 1 },
+  args: optionalArgument,
   properties: {
-    stacktrace: { min: 0, max: 0, syntax: '', summary: 'Accepted and ignored.' },
+    stacktrace: { ...noArguments, syntax: '', summary: 'Accepted and ignored.' },
     consolidate: {
       min: 2,
       max: 4,
@@ -57,16 +58,16 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
       }
       for (const line of directive.block ?? []) {
         if (line.name.text === 'consolidate') consolidations.push(parseRule(input, line))
-        else checkStacktraceLine(input, line)
+        else checkOtherLine(input, line)
       }
     }
     return { consolidations }
   },
-  create: ({ consolidations }, ports) => createErrorsPlugin(consolidations, ports),
+  create: ({ consolidations }, ports) => createErrors(consolidations, ports),
 })
 
 /** Rejects any line but a bare `stacktrace`. For `stacktrace foo`, the unknown property is `foo`. */
-function checkStacktraceLine(input: ConfigureInput, line: Directive): void {
+function checkOtherLine(input: ConfigureInput, line: Directive): void {
   const unknownToken = line.name.text === 'stacktrace' ? line.args[0] : line.name
   if (unknownToken === undefined) return
   const { text } = unknownToken
@@ -86,10 +87,10 @@ function parseRule(input: ConfigureInput, line: Directive): ConsolidateRule {
   const pattern = compileGoRegexp(expression?.text ?? '')
   if ('error' in pattern) input.fail(pattern.error, line.end)
   const { level, showsFirst } = parseOptions(input, line, options)
-  const periodMs = readDurationArgument(input, period) ?? 0
+  const periodMs = durationArgument(input, period) ?? 0
   // After a compile error, which was reported above, the pattern is only a placeholder.
   const compiled = 'error' in pattern ? mustCompile('$^') : pattern
-  return { periodMs, pattern: compiled, patternText: expression?.text ?? '', level, showsFirst }
+  return { periodMs, pattern: compiled, text: expression?.text ?? '', level, showsFirst }
 }
 
 /** Parses the `[LEVEL] [show_first]` that end a `consolidate` line. */
@@ -112,10 +113,10 @@ function parseOptions(
   return { level: level ?? 'error', showsFirst }
 }
 
-function createErrorsPlugin(consolidations: readonly ConsolidateRule[], ports: Ports): Plugin {
+function createErrors(consolidations: readonly ConsolidateRule[], ports: Ports): Plugin {
   // The running period of each rule: its number of errors, and the function that cancels the timer of its summary.
   const periods = new Map<ConsolidateRule, { count: number; readonly cancelTimer: () => void }>()
-  const logPeriodSummary = (rule: ConsolidateRule): void => {
+  const summarize = (rule: ConsolidateRule): void => {
     const count = periods.get(rule)?.count ?? 0
     periods.delete(rule)
     // Skip the summary if the period's only error has already been logged in full.
@@ -123,7 +124,7 @@ function createErrorsPlugin(consolidations: readonly ConsolidateRule[], ports: P
     if (count <= loggedCount) return
     ports.log(
       rule.level,
-      `plugin/errors: ${count} errors like '${rule.patternText}' occurred in last ${printGoDuration(rule.periodMs)}`,
+      `plugin/errors: ${count} errors like '${rule.text}' occurred in last ${goDuration(rule.periodMs)}`,
     )
   }
   /** Counts an error, and returns the level to log it at, or `undefined` if it will only appear in a summary. */
@@ -136,12 +137,12 @@ function createErrorsPlugin(consolidations: readonly ConsolidateRule[], ports: P
       return undefined
     }
     // Only the first error of a period starts the timer, and only it may be logged in full.
-    periods.set(rule, { count: 1, cancelTimer: ports.schedule(rule.periodMs, () => logPeriodSummary(rule)) })
+    periods.set(rule, { count: 1, cancelTimer: ports.schedule(rule.periodMs, () => summarize(rule)) })
     return rule.showsFirst ? rule.level : undefined
   }
   return {
     handle(query, context) {
-      return whenResolved(context.next(query), (outcome) => {
+      return whenReady(context.next(query), (outcome) => {
         // The `rewrite` plugin can turn a failure into a reply. It then leaves the error in `answeredBy.error`.
         const error = outcome.kind === 'fail' ? outcome.error : context.answeredBy.error
         if (error === undefined) return outcome
@@ -165,7 +166,7 @@ function createErrorsPlugin(consolidations: readonly ConsolidateRule[], ports: P
     close() {
       for (const [rule, { cancelTimer }] of [...periods]) {
         cancelTimer()
-        logPeriodSummary(rule)
+        summarize(rule)
       }
     },
   }

@@ -2,9 +2,10 @@
 //
 // `input.fail` rejects the Corefile, and `input.failPlain` does so without a file position. Neither throws.
 
+import { noArguments } from '../chain/arity.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { editReply, whenResolved } from '../message/outcome.ts'
+import { editReply, whenReady } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import type { Reply } from '../message/reply.ts'
 
@@ -20,7 +21,7 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
   name: 'header',
   summary: 'Sets or clears the flags aa, ra and rd.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {
     query: { min: 2, max: 9, syntax: 'set|clear FLAG...', summary: 'Flags of the query.' },
     response: { min: 2, max: 9, syntax: 'set|clear FLAG...', summary: 'Flags of the reply.' },
@@ -30,7 +31,7 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
   // COMPAT: only the first directive that has rules is used (CoreDNS plugin/header/setup.go).
   configure(input) {
     for (const { block = [] } of input.directives) {
-      if (block.length > 0) return block.flatMap((line) => parseFlagRules(input, line))
+      if (block.length > 0) return block.flatMap((line) => rulesOfLine(input, line))
     }
     // No `header` directive has a rule, which is an error.
     const last = input.directives[input.directives.length - 1]
@@ -42,14 +43,12 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
     handle(query, context) {
       const queryRules = rules.filter((rule) => rule.appliesTo === 'query')
       const responseRules = rules.filter((rule) => rule.appliesTo === 'response')
-      const modifiedQuery = queryRules.reduce(applyToQuery, query)
+      const modified = queryRules.reduce(applyToQuery, query)
       // The server normally copies RD from the client's query to the response. If a rule changed RD in the query, the
       // response must have the changed value instead.
       const rdOverride =
-        modifiedQuery.recursionDesired === query.recursionDesired
-          ? {}
-          : { recursionDesired: modifiedQuery.recursionDesired }
-      return whenResolved(context.next(modifiedQuery), (outcome) => {
+        modified.recursionDesired === query.recursionDesired ? {} : { recursionDesired: modified.recursionDesired }
+      return whenReady(context.next(modified), (outcome) => {
         // A failure is an rcode without a reply; the server builds one later. `response` rules do not apply to it.
         if (outcome.kind === 'fail') return { ...outcome, ...rdOverride }
         return editReply(outcome, (reply) => responseRules.reduce(applyToReply, { ...reply, ...rdOverride }))
@@ -58,7 +57,7 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
   }),
 })
 
-function parseFlagRules(input: ConfigureInput, { name, args }: Directive): FlagRule[] {
+function rulesOfLine(input: ConfigureInput, { name, args }: Directive): FlagRule[] {
   const fail = (text: string): FlagRule[] => {
     input.failPlain(`setting up rule: ${text}`)
     return []

@@ -1,8 +1,9 @@
 // The `https` plugin: parses the connection and stream limits of an https:// listener, which the daemon enforces
 // (CoreDNS plugin/https).
 
+import { noArguments, oneArgument } from '../chain/arity.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { parseIntegerOrError } from './shared/number-arguments.ts'
+import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /**
  * Settings of the https plugin. An absent `maxConnections` means 200. With 0, connections are limited only by the DNS
@@ -18,25 +19,23 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
   name: 'https',
   summary: 'Limits of an https:// block.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {
     max_connections: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'N',
       summary: 'Maximum concurrent connections, default 200; 0 leaves only the limit derived from memory.',
     },
     max_streams: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'N',
       summary: 'Maximum concurrent HTTP/2 streams per connection, default 250.',
     },
   },
   configure(input) {
-    const maxConnections = parseLimit(input, 'max_connections')
+    const maxConnections = limitOf(input, 'max_connections')
     // HTTP/2 sends this limit as a 32-bit setting.
-    const maxStreams = parseLimit(input, 'max_streams', 2 ** 32 - 1)
+    const maxStreams = limitOf(input, 'max_streams', 2 ** 32 - 1)
     return {
       ...(maxConnections === undefined ? {} : { maxConnections }),
       ...(maxStreams === undefined ? {} : { maxStreams }),
@@ -51,7 +50,7 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
  * Returns the value of the line `name N` in the first `https` directive, or `undefined` if there is no such line. An
  * invalid or repeated line also gives `undefined`, after `input.fail` has recorded the error without throwing.
  */
-function parseLimit(input: ConfigureInput, name: string, max: number = Number.POSITIVE_INFINITY): number | undefined {
+function limitOf(input: ConfigureInput, name: string, max: number = Number.POSITIVE_INFINITY): number | undefined {
   const [line, duplicate] = (input.directives[0]?.block ?? []).filter((candidate) => candidate.name.text === name)
   const token = line?.args[0]
   if (token === undefined) return undefined

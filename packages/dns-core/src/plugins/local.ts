@@ -1,8 +1,9 @@
 // The `local` plugin: answers `localhost` names and the reverse zones of 0/8, 127/8 and 255/8 (RFC 6761, RFC 6303).
 
+import { noArguments, oneArgument } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName, isUnder, type Name } from '../message/name.ts'
-import { next, replyOutcome } from '../message/outcome.ts'
+import { next, replied } from '../message/outcome.ts'
 import { addressRecord, type DnsRecord, nameRecord } from '../message/record.ts'
 import { rcode, rrClass, rrType, typeName } from '../message/record-types.ts'
 import { emptyReply, type Reply } from '../message/reply.ts'
@@ -11,15 +12,14 @@ import { emptyReply, type Reply } from '../message/reply.ts'
 const ttlSeconds = 604_800
 const localZones = ['localhost.', '0.in-addr.arpa.', '127.in-addr.arpa.', '255.in-addr.arpa.']
 
-export const local: PluginDefinition<{ readonly matchesLocalhostPrefix: boolean }> = definePlugin({
+export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = definePlugin({
   name: 'local',
   summary: 'Answers localhost and the reverse names of 127.0.0.0/8.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {
     localhost_prefix: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'on|off',
       summary: 'Whether localhost.NAME is one of these names; default on.',
     },
@@ -30,13 +30,13 @@ export const local: PluginDefinition<{ readonly matchesLocalhostPrefix: boolean 
       if (token.text === 'on' || token.text === 'off') continue
       input.fail(`localhost_prefix expects 'on' or 'off', got ${JSON.stringify(token.text)}`, token)
     }
-    return { matchesLocalhostPrefix: tokens.at(-1)?.text !== 'off' }
+    return { usesPrefix: tokens.at(-1)?.text !== 'off' }
   },
-  create: ({ matchesLocalhostPrefix }, ports) => ({
+  create: ({ usesPrefix }, ports) => ({
     handle(query) {
       const name = foldName(query.name)
       const isBelowLocalhost = name !== 'localhost.' && isUnder('localhost.', name)
-      const isPrefixed = matchesLocalhostPrefix && name !== 'localhost.' && name.startsWith('localhost.')
+      const isPrefixed = usesPrefix && name !== 'localhost.' && name.startsWith('localhost.')
       // Names such as `app.localhost.` and `localhost.example.org.` resolve to the loopback address. `localhost.`
       // itself is a zone apex with SOA and NS records, so `zoneReply` answers it.
       if (isBelowLocalhost || isPrefixed) {
@@ -46,12 +46,12 @@ export const local: PluginDefinition<{ readonly matchesLocalhostPrefix: boolean 
           'debug',
           `plugin/local: Intercepting localhost query for "${name}" ${typeName(query.type)}, from ${address}`,
         )
-        return replyOutcome(localhostReply(query.name, query.type))
+        return replied(localhostReply(query.name, query.type))
       }
       const zone = localZones.find((candidate) => isUnder(candidate, name))
       if (zone === undefined) return next
       const queryZone = query.name.slice(query.name.length - zone.length)
-      return replyOutcome(zoneReply(query.name, name, zone, queryZone, query.type))
+      return replied(zoneReply(query.name, name, zone, queryZone, query.type))
     },
     // This plugin does not change the answers of later plugins, so the server may resend stored copies of those answers
     // without calling it.

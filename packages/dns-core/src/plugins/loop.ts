@@ -2,6 +2,7 @@
 // name. It exits the process if forwarding brings the probe back twice. `ports` is the plugin's interface for I/O and
 // timers, and `block` is its server block in the Corefile.
 
+import { noArguments } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName, joinName } from '../message/name.ts'
 import { next } from '../message/outcome.ts'
@@ -17,7 +18,7 @@ export const loop: PluginDefinition<null> = definePlugin({
   name: 'loop',
   summary: 'Detects forwarding loops at start and stops the server.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {},
   takesNoBlock: true,
   isOnce: true,
@@ -25,8 +26,8 @@ export const loop: PluginDefinition<null> = definePlugin({
   create(_config, ports, block) {
     const zone = block.zones[0] ?? '.'
     // Three queries for this name stop the server, so it must not be predictable (CVE-2026-26018).
-    const randomLabel = (): string => String(Math.floor((ports.secureRandom?.() ?? ports.random()) * 2 ** 48))
-    const probeName = joinName(`${randomLabel()}.${randomLabel()}`, zone)
+    const label = (): string => String(Math.floor((ports.secureRandom?.() ?? ports.random()) * 2 ** 48))
+    const probe = joinName(`${label()}.${label()}`, zone)
     let probesSeen = 0
     let isWatching = true
     let cancelWatchTimer = ports.schedule(watchMs, () => {
@@ -42,16 +43,16 @@ export const loop: PluginDefinition<null> = definePlugin({
     }
     // `probeLoop` sends the probe once a second, for up to 30 s. It calls `onAttempt` before each attempt, and
     // `stopWatching` once the probe is answered.
-    const stopProbing = ports.probeLoop(probeName, stopWatching, { block, onAttempt })
+    const stopProbing = ports.probeLoop(probe, stopWatching, { block, onAttempt })
     return {
       handle(query) {
-        if (!isWatching || query.type !== rrType.HINFO || foldName(query.name) !== probeName) return next
+        if (!isWatching || query.type !== rrType.HINFO || foldName(query.name) !== probe) return next
         probesSeen++
         // COMPAT: seeing the probe a third time means a loop (CoreDNS plugin/loop).
         if (probesSeen > 2) {
           const { client, local } = query
           ports.fatal(
-            `plugin/loop: Loop (${client.address}:${client.port} -> ${local.address}:${local.port}) detected for zone "${zone}", see https://coredns.io/plugins/loop#troubleshooting. Query: "HINFO ${probeName}". ${fixAdvice}`,
+            `plugin/loop: Loop (${client.address}:${client.port} -> ${local.address}:${local.port}) detected for zone "${zone}", see https://coredns.io/plugins/loop#troubleshooting. Query: "HINFO ${probe}". ${fixAdvice}`,
           )
         }
         return next

@@ -1,24 +1,25 @@
 // The `metadata` plugin: collects the labels that other plugins provide for each query, such as
 // `kubernetes/client-namespace`, so that `log`, `rewrite`, `template` and `view` can read them.
 
+import { anyArguments } from '../chain/arity.ts'
 import type { MetadataLabels, Plugin } from '../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { foldName, longestMatchingZone, type Name } from '../message/name.ts'
+import { foldName, longestZone, type Name } from '../message/name.ts'
 import type { Query } from '../message/query.ts'
-import { zonesOrBlockDefault } from './shared/zone-arguments.ts'
+import { zonesOrBlock } from './shared/zone-arguments.ts'
 
 export const metadata: PluginDefinition<{ readonly zones: readonly Name[] }> = definePlugin({
   name: 'metadata',
   summary: 'Makes labels of other plugins available to log, rewrite and template.',
   syntax: '[ZONES...]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   properties: {},
   isOnce: true,
-  configure: (input) => ({ zones: zonesOrBlockDefault(input, input.directives[0]?.args ?? []) }),
+  configure: (input) => ({ zones: zonesOrBlock(input, input.directives[0]?.args ?? []) }),
   create({ zones }) {
     let labelProviders: readonly Plugin[] = []
     const collect = (query: Query, labels: MetadataLabels): void => {
-      if (longestMatchingZone(zones, foldName(query.name)) === undefined) return
+      if (longestZone(zones, foldName(query.name)) === undefined) return
       for (const provider of labelProviders) provider.metadata?.(query, labels)
     }
     return {

@@ -1,27 +1,28 @@
 // The `minimal` plugin: removes the authority and additional sections from positive answers.
 
+import { noArguments } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { replyOutcome, whenResolved } from '../message/outcome.ts'
-import { classifyReply } from './cache/reply-rules.ts'
+import { replied, whenReady } from '../message/outcome.ts'
+import { classifyReply } from './cache/cache-item.ts'
 
 export const minimal: PluginDefinition<null> = definePlugin({
   name: 'minimal',
   summary: 'Drops authority and additional sections of positive answers.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {},
   takesNoBlock: true,
   configure: () => null,
   create: () => ({
     handle(query, context) {
       // Run the later plugins, and edit their outcome, which may or may not be a promise.
-      return whenResolved(context.next(query), (outcome) => {
-        // Negative answers, delegations and errors are not of the kind `success`, and keep all their sections.
+      return whenReady(context.next(query), (outcome) => {
+        // Negative answers, delegations and errors are not of the class `success`, and keep all their sections.
         if (outcome.kind !== 'reply' || classifyReply(query, outcome.reply) !== 'success') return outcome
         // COMPAT: CoreDNS also removes the OPT record that a later plugin attached, since it is in the additional
         // section. Here that record is stored in three separate fields, which are omitted from `rest`.
         const { ednsOptions: _options, saysDnssecOk: _do, ednsSize: _size, ...rest } = outcome.reply
-        return replyOutcome({ ...rest, authority: [], additional: [] })
+        return replied({ ...rest, authority: [], additional: [] })
       })
     },
   }),

@@ -2,8 +2,9 @@
 // several sockets on one port to use more cores (plugin/multisocket). This server uses several processes instead, set
 // by its `-workers` flag.
 
+import { optionalArgument } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { parseIntegerOrError } from './shared/number-arguments.ts'
+import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /** The limit that CoreDNS enforces. */
 const maxSockets = 1024
@@ -12,7 +13,7 @@ export const multisocket: PluginDefinition<null> = definePlugin({
   name: 'multisocket',
   summary: 'Accepted and ignored; use the `-workers` flag for more cores.',
   syntax: '[SOCKETS]',
-  args: { min: 0, max: 1 },
+  args: optionalArgument,
   properties: {},
   takesNoBlock: true,
   configure(input) {

@@ -1,6 +1,7 @@
 // The `nsid` plugin: adds the server's identifier to the reply if the query has the EDNS NSID option (RFC 5001).
 // The identifier is the directive's arguments joined by spaces or, if there are none, the host name.
 
+import { anyArguments } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { editReply } from '../message/outcome.ts'
 
@@ -11,7 +12,7 @@ export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
   name: 'nsid',
   summary: 'Adds the server identifier when asked for it.',
   syntax: '[DATA]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   properties: {},
   isOnce: true,
   configure(input) {

@@ -3,9 +3,9 @@
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { expect, it, vi } from 'vitest'
 import { queryOf } from '../message/query.ts'
-import { emptyReply, extendedErrorFields } from '../message/reply.ts'
+import { emptyReply, extendedError } from '../message/reply.ts'
 import { problemsOf, queryServer, testServer } from '../testing/ask-corefile.ts'
-import { parseUpstream } from './forward/upstream-address.ts'
+import { parseUpstream } from './forward/forward-config.ts'
 
 it('skips a rewrite rule whose metadata label is empty', async () => {
   const rule = 'rewrite name regex ^(\\w+)\\.test\\.$ {1}.{kubernetes/client-namespace}.svc.cluster.local. metadata'
@@ -40,7 +40,7 @@ it.each([
 ])('relays EDNS options of an upstream only without a cache: %j', async (line, count) => {
   const exchange = async (_upstream, question) => ({
     kind: 'reply',
-    reply: { ...emptyReply, ...extendedErrorFields(3) },
+    reply: { ...emptyReply, ...extendedError(3) },
     question,
   })
   const server = testServer(`. {\n${line}\nforward . 192.0.2.53\n}`, { ports: { exchange } })

@@ -6,10 +6,10 @@
 // directive's block, with `%` for its name.
 
 import { parseGoDuration, printGoDuration } from '@kubewire/kube-model'
+import { anyArguments, noArguments, oneArgument } from '../chain/arity.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { parseIntegerOrError } from './shared/number-arguments.ts'
-import { pathAtRoot } from './shared/zone-arguments.ts'
+import { parseIntegerOrError, pathAtRoot } from './shared/zone-arguments.ts'
 
 /** Settings of the bind plugin: addresses or interface names. */
 export interface BindConfig {
@@ -43,17 +43,15 @@ export interface TimeoutsConfig {
   readonly maxQueries?: number
 }
 
-const clientAuthModes: readonly TlsClientAuthMode[] = ['request', 'require', 'verify_if_given', 'require_and_verify']
-
-const unlimited = Number.POSITIVE_INFINITY
+const clientAuths: readonly TlsClientAuthMode[] = ['request', 'require', 'verify_if_given', 'require_and_verify']
 
 export const bind: PluginDefinition<BindConfig> = definePlugin({
   name: 'bind',
   summary: 'Addresses or interfaces to listen on.',
   syntax: 'ADDRESS|INTERFACE...',
-  args: { min: 0, max: unlimited },
+  args: anyArguments,
   properties: {
-    except: { min: 0, max: unlimited, syntax: 'ADDRESS|INTERFACE...', summary: 'Addresses or interfaces to exclude.' },
+    except: { ...anyArguments, syntax: 'ADDRESS|INTERFACE...', summary: 'Addresses or interfaces to exclude.' },
   },
   // Skip the generic validation of `args` and `properties`. `checkBind` validates them with this plugin's own messages.
   checksItself: true,
@@ -87,22 +85,22 @@ export const tls: PluginDefinition<TlsConfig> = definePlugin({
   syntax: 'CERT KEY [CA]',
   args: { min: 2, max: 3 },
   properties: {
-    client_auth: { min: 1, max: 1, syntax: 'MODE', summary: 'Whether clients need certificates.' },
-    keylog: { min: 1, max: 1, syntax: 'FILE', summary: 'Appends TLS session secrets to a file, for debugging only.' },
+    client_auth: { ...oneArgument, syntax: 'MODE', summary: 'Whether clients need certificates.' },
+    keylog: { ...oneArgument, syntax: 'FILE', summary: 'Appends TLS session secrets to a file, for debugging only.' },
   },
   isOnce: true,
   configure(input) {
     const [directive] = input.directives
     const mode = directive?.block?.find((line) => line.name.text === 'client_auth')?.args[0]
-    const clientAuth = clientAuthModes.find((candidate) => candidate === mode?.text)
+    const clientAuth = clientAuths.find((candidate) => candidate === mode?.text)
     // `nocert` is the default mode, for which `clientAuth` stays absent.
     if (mode !== undefined && mode.text !== 'nocert' && clientAuth === undefined) {
       input.fail(`unknown authentication type '${mode.text}'`, mode)
     }
-    const [cert = '', key = '', ca] = directive?.args.map((arg) => resolveAgainstRoot(input, arg.text)) ?? []
+    const [cert = '', key = '', ca] = directive?.args.map((arg) => atRoot(input, arg.text)) ?? []
     const keyLog = directive?.block?.findLast((line) => line.name.text === 'keylog')?.args[0]
     return {
-      ...(keyLog === undefined ? {} : { keyLog: resolveAgainstRoot(input, keyLog.text) }),
+      ...(keyLog === undefined ? {} : { keyLog: atRoot(input, keyLog.text) }),
       cert,
       key,
       ...(ca === undefined ? {} : { ca }),
@@ -119,7 +117,7 @@ export const root: PluginDefinition<{ readonly path: string }> = definePlugin({
   name: 'root',
   summary: 'Base directory of relative paths.',
   syntax: 'PATH',
-  args: { min: 1, max: 1 },
+  args: oneArgument,
   properties: {},
   takesNoBlock: true,
   configure: (input) => ({ path: input.directives[0]?.args[0]?.text ?? '.' }),
@@ -130,7 +128,7 @@ export const debug: PluginDefinition<null> = definePlugin({
   name: 'debug',
   summary: 'Enables debug logging.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {},
   takesNoBlock: true,
   configure: () => null,
@@ -142,19 +140,17 @@ export const timeouts: PluginDefinition<TimeoutsConfig> = definePlugin({
   unknownProperty: "unknown option: '%'",
   summary: 'Limits of TCP and TLS connections.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {
-    read: { min: 1, max: 1, syntax: 'DURATION', summary: 'Time allowed for reading one query, default 3s.' },
+    read: { ...oneArgument, syntax: 'DURATION', summary: 'Time allowed for reading one query, default 3s.' },
     write: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'DURATION',
       summary: 'Accepted and ignored; the idle timeout closes a client that does not read.',
     },
-    idle: { min: 1, max: 1, syntax: 'DURATION', summary: 'Idle time after which a connection is closed, default 10s.' },
+    idle: { ...oneArgument, syntax: 'DURATION', summary: 'Idle time after which a connection is closed, default 10s.' },
     maxtcpqueries: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'COUNT',
       summary: 'Queries after which a connection is closed, default -1 (unlimited).',
     },
@@ -166,21 +162,21 @@ export const timeouts: PluginDefinition<TimeoutsConfig> = definePlugin({
       input.fail('timeouts block with no timeouts specified', directive.end)
     }
     const firstLine = (name: string): Directive | undefined => lines.find((line) => line.name.text === name)
-    const readMs = parseTimeoutMs(input, firstLine('read'))
-    const writeMs = parseTimeoutMs(input, firstLine('write'))
-    const idleMs = parseTimeoutMs(input, firstLine('idle'))
+    const readMs = timeoutOf(input, firstLine('read'))
+    const writeMs = timeoutOf(input, firstLine('write'))
+    const idleMs = timeoutOf(input, firstLine('idle'))
     const maxQueriesLine = lines.findLast((line) => line.name.text === 'maxtcpqueries')
     return {
       ...(readMs === undefined ? {} : { readMs }),
       ...(writeMs === undefined ? {} : { writeMs }),
       ...(idleMs === undefined ? {} : { idleMs }),
-      ...parseMaxTcpQueries(input, maxQueriesLine),
+      ...maxQueriesOf(input, maxQueriesLine),
     }
   },
   create: () => ({ isTransparent: true }),
 })
 
-function parseMaxTcpQueries(input: ConfigureInput, line: Directive | undefined): Pick<TimeoutsConfig, 'maxQueries'> {
+function maxQueriesOf(input: ConfigureInput, line: Directive | undefined): Pick<TimeoutsConfig, 'maxQueries'> {
   if (line === undefined) return {}
   const text = line.args[0]?.text ?? ''
   // The result is the number, or the error message of Go's strconv.Atoi.
@@ -193,7 +189,7 @@ function parseMaxTcpQueries(input: ConfigureInput, line: Directive | undefined):
 }
 
 /** Returns a line's duration in milliseconds, or `undefined` if it is absent or cannot be parsed. */
-function parseTimeoutMs(input: ConfigureInput, line: Directive | undefined): number | undefined {
+function timeoutOf(input: ConfigureInput, line: Directive | undefined): number | undefined {
   const text = line?.args[0]?.text
   if (line === undefined || text === undefined) return undefined
   // A number without a unit means seconds (CoreDNS plugin/pkg/durations).
@@ -206,6 +202,6 @@ function parseTimeoutMs(input: ConfigureInput, line: Directive | undefined): num
 }
 
 /** Resolves a relative path against the directory that the `root` directive sets for the server block. */
-function resolveAgainstRoot(input: ConfigureInput, path: string): string {
+function atRoot(input: ConfigureInput, path: string): string {
   return pathAtRoot(input.block.root, path)
 }

@@ -2,24 +2,25 @@
 // plugin/transfer). An IXFR client never gets a list of changes: it gets only the SOA if it is up to date, and
 // otherwise the full zone. COMPAT marks behaviour that exists only to match CoreDNS.
 
+import { anyArguments, oneArgument, oneOrMoreArguments } from '../chain/arity.ts'
 import type { Plugin } from '../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Ports } from '../chain/ports.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { parseGoIp } from '../kube/go-ip.ts'
-import { foldName, longestMatchingZone, type Name } from '../message/name.ts'
-import { failOutcome, next, type Outcome, replyOutcome } from '../message/outcome.ts'
+import { foldName, longestZone, type Name } from '../message/name.ts'
+import { failed, next, type Outcome, replied } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import { authoritativeReply, emptyReply } from '../message/reply.ts'
 import { writeRecord } from '../wire/write-record.ts'
-import { zonesOrBlockDefault } from './shared/zone-arguments.ts'
+import { zonesOrBlock } from './shared/zone-arguments.ts'
 
 interface TransferRule {
   readonly zones: readonly Name[]
   /** The client addresses that may request a transfer. `*` allows all. */
-  readonly allowedClients: readonly string[]
+  readonly to: readonly string[]
 }
 
 /**
@@ -27,18 +28,16 @@ interface TransferRule {
  */
 const maxMessageBytes = 63_000
 
-const unlimited = Number.POSITIVE_INFINITY
-
 export const transfer: PluginDefinition<readonly TransferRule[]> = definePlugin({
   name: 'transfer',
   // The error message for an unknown property, whose name replaces the `%`.
   unknownProperty: 'unknown property "%"',
   summary: 'Serves zone transfers (AXFR and IXFR) to permitted clients.',
   syntax: '[ZONES...]',
-  args: { min: 0, max: unlimited },
+  args: anyArguments,
   properties: {
-    to: { min: 1, max: unlimited, syntax: 'ADDRESS...|*', summary: 'Addresses that may request a transfer.' },
-    source: { min: 1, max: 1, syntax: 'ADDRESS', summary: 'Address that notifications come from.' },
+    to: { ...oneOrMoreArguments, syntax: 'ADDRESS...|*', summary: 'Addresses that may request a transfer.' },
+    source: { ...oneArgument, syntax: 'ADDRESS', summary: 'Address that notifications come from.' },
   },
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
   create: createTransfer,
@@ -58,7 +57,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TransferRul
   if (source !== undefined && parseGoIp(source.text) === undefined) {
     input.fail(`invalid source address ${JSON.stringify(source.text)}`, source)
   }
-  return { zones: zonesOrBlockDefault(input, directive.args), allowedClients: addresses }
+  return { zones: zonesOrBlock(input, directive.args), to: addresses }
 }
 
 /** Removes the port of `192.0.2.1:53`, `192.0.2.1:domain` or `[2001:db8::1]:53`. Only addresses are compared. */
@@ -75,15 +74,15 @@ function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
     },
     handle(query) {
       if (query.type !== rrType.AXFR && query.type !== rrType.IXFR) return next
-      if (query.transport === 'udp') return failOutcome(rcode.REFUSED)
+      if (query.transport === 'udp') return failed(rcode.REFUSED)
       const name = foldName(query.name)
       const rule = ruleFor(rules, name)
       if (rule === undefined) return next
-      if (!rule.allowedClients.includes('*') && !rule.allowedClients.includes(query.client.address)) {
-        return replyOutcome({ ...emptyReply, rcode: rcode.REFUSED })
+      if (!rule.to.includes('*') && !rule.to.includes(query.client.address)) {
+        return replied({ ...emptyReply, rcode: rcode.REFUSED })
       }
       // An IXFR query must carry the serial of the client's copy of the zone (RFC 1995 §3).
-      if (query.type === rrType.IXFR && query.ixfrSerial === undefined) return failOutcome(rcode.SERVFAIL)
+      if (query.type === rrType.IXFR && query.ixfrSerial === undefined) return failed(rcode.SERVFAIL)
       for (const plugin of zonePlugins) {
         const records = plugin.transfer?.(name)
         if (records !== undefined) return sendZone(plugin, records, query, ports)
@@ -95,7 +94,7 @@ function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
 
 /** Returns the rule with the longest zone that contains `name`. */
 function ruleFor(rules: readonly TransferRule[], name: Name): TransferRule | undefined {
-  const zone = longestMatchingZone(
+  const zone = longestZone(
     rules.flatMap((rule) => rule.zones),
     name,
   )
@@ -105,7 +104,7 @@ function ruleFor(rules: readonly TransferRule[], name: Name): TransferRule | und
 /** Returns the transfer of the `records` that `plugin` listed. The first of them must be the zone's SOA. */
 function sendZone(plugin: Plugin, records: readonly DnsRecord[], query: Query, ports: Ports): Outcome {
   const [soa] = records
-  if (soa?.data.kind !== 'soa') return failOutcome(rcode.SERVFAIL, 'zone without SOA')
+  if (soa?.data.kind !== 'soa') return failed(rcode.SERVFAIL, 'zone without SOA')
   const { serial } = soa.data
   const { ixfrSerial: clientSerial = 0 } = query
   // COMPAT: some plugins, such as k8s_external, also count a client with a newer serial as up to date.
@@ -118,15 +117,15 @@ function sendZone(plugin: Plugin, records: readonly DnsRecord[], query: Query, p
       'info',
       `Outgoing noop, incremental transfer for up to date zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
     )
-    return replyOutcome({ ...emptyReply, answer: [soa] })
+    return replied({ ...emptyReply, answer: [soa] })
   }
   // A transfer ends by repeating the SOA (RFC 5936 §2.2).
-  const transferRecords = [...records, soa]
+  const all = [...records, soa]
   ports.log(
     'info',
-    `Outgoing transfer of ${transferRecords.length} records of zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
+    `Outgoing transfer of ${all.length} records of zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
   )
-  return { kind: 'stream', replies: splitIntoMessages(transferRecords).map((message) => authoritativeReply(message)) }
+  return { kind: 'stream', replies: splitIntoMessages(all).map((message) => authoritativeReply(message)) }
 }
 
 const scratch = new Uint8Array(65_535)
@@ -137,8 +136,8 @@ function splitIntoMessages(records: readonly DnsRecord[]): DnsRecord[][] {
   let message: DnsRecord[] = []
   let messageBytes = 0
   for (const record of records) {
-    // `nameOffsets: undefined` disables name compression, so this is the most space that the record can need.
-    const recordBytes = writeRecord({ bytes: scratch, limit: scratch.length, nameOffsets: undefined }, 0, record)
+    // `offsets: undefined` disables name compression, so this is the most space that the record can need.
+    const recordBytes = writeRecord({ bytes: scratch, limit: scratch.length, offsets: undefined }, 0, record)
     if (message.length > 0 && messageBytes + recordBytes > maxMessageBytes) {
       fullMessages.push(message)
       message = []

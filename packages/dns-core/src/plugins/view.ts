@@ -1,6 +1,7 @@
 // The `view` plugin: restricts a Corefile server block to the queries that satisfy all of its `expr` lines, such as
 // `expr incidr(client_ip(), '10.0.0.0/8')`.
 
+import { anyArguments, oneArgument } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Expression } from '../go/expression/parse-expression.ts'
 import { compileExpression, evaluatesToTrue, queryFunctions } from './shared/query-functions.ts'
@@ -14,11 +15,10 @@ export const view: PluginDefinition<ViewConfig> = definePlugin({
   name: 'view',
   summary: 'Restricts a server block to queries that match an expression.',
   syntax: 'NAME',
-  args: { min: 1, max: 1 },
+  args: oneArgument,
   properties: {
     expr: {
-      min: 0,
-      max: Number.POSITIVE_INFINITY,
+      ...anyArguments,
       syntax: 'EXPRESSION',
       summary: 'A condition on the query; all conditions must be true.',
     },
@@ -41,7 +41,7 @@ export const view: PluginDefinition<ViewConfig> = definePlugin({
     // The server calls this while it chooses a server block for a query, and skips this block if it returns false.
     admits: (query, labels) => {
       // Expressions have no variables. They read the query through functions such as `client_ip()`.
-      const scope = { variables: {}, functions: queryFunctions(query, labels) }
+      const scope = { values: {}, functions: queryFunctions(query, labels) }
       return conditions.every((condition) => evaluatesToTrue(condition, scope))
     },
   }),

@@ -1,7 +1,8 @@
 // The `whoami` plugin: replies with the client's own address, port and protocol in the additional section.
 
+import { noArguments } from '../chain/arity.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { replyOutcome } from '../message/outcome.ts'
+import { replied } from '../message/outcome.ts'
 import { addressRecord, srvRecord } from '../message/record.ts'
 import { authoritativeReply } from '../message/reply.ts'
 
@@ -9,7 +10,7 @@ export const whoami: PluginDefinition<null> = definePlugin({
   name: 'whoami',
   summary: 'Tells clients their own address and port.',
   syntax: '',
-  args: { min: 0, max: 0 },
+  args: noArguments,
   properties: {},
   takesNoBlock: true,
   configure: () => null,
@@ -22,7 +23,7 @@ export const whoami: PluginDefinition<null> = definePlugin({
       // The port is reported in an SRV record named `_udp.NAME` or `_tcp.NAME`, with TTL 0, weight 0 and target `.`.
       const port = { ...srvRecord(owner, 0, 0, query.client.port, '.'), class: query.class }
       // The answer section is empty.
-      return replyOutcome(authoritativeReply([], [address, port]))
+      return replied(authoritativeReply([], [address, port]))
     },
   }),
 })

@@ -1,6 +1,6 @@
 // `createResolver`, the library's main entry point, which answers DNS queries from Kubernetes objects without a
-// network. It reads and indexes the objects, starts the Corefile's plugins in memory, and collects warnings about the
-// input. Given the previous resolver, it reuses the work for the objects that have not changed.
+// network. Queries and responses are dns-packet objects. They are encoded and decoded by the same code as in the real
+// DNS server ("the daemon"), so that they behave as they would on the network.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectSource, type Problem, refOf } from '@kubewire/kube-model'
 import { withApiDefaults } from '@kubewire/kube-model/infer'
@@ -12,11 +12,16 @@ import {
   type ReadObjectsResult,
   readObjects,
 } from '@kubewire/kube-model/internal/input'
-import { type OfflineOptions, startOfflineServer } from './offline-server.ts'
-import { buildResolver, type Resolver, type WireResolver } from './packet-resolver.ts'
+import dnsPacket, { type Answer, type DecodedPacket, type OptAnswer, type Packet } from 'dns-packet'
+import { type Query, replyLimit } from '../message/query.ts'
+import { Buffer } from '../wire/buffer.ts'
+import { decodeQuery } from '../wire/decode-query.ts'
+import { headerBytes } from '../wire/layout.ts'
+import { encodeReply } from '../wire/writer.ts'
+import { type OfflineOptions, type OfflineServer, startOfflineServer } from './offline-server.ts'
 import { offlinePorts, type PlainWorld } from './plain-ports.ts'
 import { ReusableIndexes } from './reusable-indexes.ts'
-import { findRecordlessCandidates, findRecordlessProblems, type RecordlessCandidates } from './unanswered.ts'
+import { findCandidates, type RecordlessCandidates, unansweredServices } from './unanswered.ts'
 
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
@@ -41,6 +46,42 @@ export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'local
    * object, as an informer does, instead of mutating it.
    */
   readonly previous?: Resolver | undefined
+}
+
+/** A response as dns-packet decodes it. */
+export interface ResponsePacket extends DecodedPacket {
+  /** The response code, such as `NOERROR` or `NXDOMAIN`. */
+  rcode: string
+  answers: Exclude<Answer, OptAnswer>[]
+}
+
+/** The client that a query comes from. The default is 192.0.2.1, port 53000, over TCP. */
+export interface ResolverClient {
+  readonly address?: string
+  readonly port?: number
+  readonly transport?: 'udp' | 'tcp'
+}
+
+/**
+ * Answers queries in wire format. Use it for sockets, because dns-packet neither compresses names nor preserves a dot
+ * inside a label.
+ */
+export interface WireResolver {
+  /** Returns the messages to send in response to a query: none, one, or several for a zone transfer over TCP. */
+  answerBytes(query: Uint8Array, client?: ResolverClient): Promise<readonly Uint8Array[]>
+}
+
+/** Answers queries from the objects that it was created with. It has no sockets or timers, so it need not be closed. */
+export interface Resolver {
+  /**
+   * Answers a query. Resolves to `undefined` if a server would send no response: the packet is not a query, or a plugin
+   * drops it.
+   *
+   * @param client - With `transport: 'udp'`, the response is truncated until dns-packet's encoding of it fits.
+   */
+  answer(query: Packet, client?: ResolverClient): Promise<ResponsePacket | undefined>
+  /** Errors and warnings about the input, such as objects that get no records and unserved parts of the Corefile. */
+  readonly problems: readonly Problem[]
 }
 
 const optionNames: readonly (keyof ResolverOptions)[] = [
@@ -105,7 +146,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   const snapshot = indexObjects(input.objects.concat(assumedNamespaces), previousState?.snapshot)
   const indexes = new ReusableIndexes(snapshot, previousState?.indexes)
   // `ports` are not network ports, but the plugins' interface to the outside: clock, files, cluster objects and log.
-  // `lookalikeResources` are custom resources that share their kind with a built-in one, such as Knative Services.
+  // `input.lookalikeResources` are custom resources that share their kind with a built-in one, such as Knative Services.
   const ports = {
     ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.lookalikeResources) }),
     // The kubernetes plugin gets its lookup table from here, instead of building one from a watch.
@@ -114,18 +155,18 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     ...(random && { random }),
   }
   const server = startOfflineServer(corefile, ports, options)
-  const recordlessCandidates = findRecordlessCandidates(snapshot, previousState?.recordlessCandidates)
+  const recordlessCandidates = findCandidates(snapshot, previousState?.recordlessCandidates)
   // Accept a Service without ports. Its name resolves anyway, and programs that only need DNS often omit them.
   const validationWarnings = input.validationWarnings.filter(({ path }) => path !== 'spec.ports')
   const problems = addWarningsAndPositions({ ...input, validationWarnings }, [
     ...input.problems,
     ...misspeltOptionWarnings(options, optionNames, 'DNS_NEEDS_OPTION'),
-    ...findRecordlessProblems(snapshot, recordlessCandidates),
-    ...assumedNamespaceWarnings(snapshot, assumedNamespaces),
-    ...server.missingInputWarnings, // Files and variables that the Corefile names but the options lack.
-    ...server.offlineLimitWarnings, // Parts of the Corefile that do not work offline.
+    ...unansweredServices(snapshot, recordlessCandidates),
+    ...missingNamespaces(snapshot, assumedNamespaces),
+    ...server.missing, // Files and variables that the Corefile names but the options lack.
+    ...server.unserved, // Parts of the Corefile that do not work offline.
   ])
-  const resolver = buildResolver(server, problems)
+  const resolver = resolverOf(server, problems)
   reusableStates.set(resolver, { input, snapshot, indexes, assumedNamespaces, recordlessCandidates })
   return resolver
 }
@@ -134,7 +175,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
  * Warns about each assumed Namespace, but only if the input has other Namespaces. An input without any has probably
  * omitted that kind on purpose.
  */
-function assumedNamespaceWarnings(
+function missingNamespaces(
   { namespaces }: ClusterSnapshot,
   assumedNamespaces: readonly KubeObject[],
 ): readonly Problem[] {
@@ -148,4 +189,75 @@ function assumedNamespaceWarnings(
     message: 'the objects have other Namespaces, but not this one',
     fallback: 'it is assumed to exist; a cluster would not answer for its Services',
   }))
+}
+
+function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
+  return {
+    problems,
+    answerBytes: async (bytes, client = {}) =>
+      (await answerMessage(server, bytes, client)).responses.map((message) => Buffer.from(message)),
+    async answer(packet, client = {}) {
+      if (typeof packet !== 'object' || packet instanceof Uint8Array)
+        throw new Error(
+          'expected a packet of dns-packet, such as { questions: [{ type, name }] } or the result of decode()',
+        )
+      // Pass a copy, because `encode` adds the missing sections to its argument.
+      const { query, responses } = await answerMessage(server, dnsPacket.encode({ ...packet }), client)
+      const [first, ...laterMessages] = responses.map(toPacket)
+      if (first === undefined) return undefined
+      // A zone transfer has several messages, whose answers are joined.
+      const response = { ...first, answers: [first, ...laterMessages].flatMap(({ answers }) => answers) }
+      return query?.transport === 'udp' ? truncatePacket(response, replyLimit(query)) : response
+    },
+  }
+}
+
+/** Answers one message. If it is not a valid query, `query` is absent, and there is an error response or none. */
+async function answerMessage(
+  server: OfflineServer,
+  bytes: Uint8Array,
+  client: ResolverClient,
+): Promise<{ query?: Query; responses: Uint8Array[] }> {
+  const { address = '192.0.2.1', port = 53_000, transport = 'tcp' } = client
+  const decoded = decodeQuery(bytes, {
+    transport,
+    client: { address, port },
+    local: { address: '192.0.2.53', port: 53 },
+  })
+  if (decoded.kind !== 'query') return { responses: decoded.kind === 'refuse' ? [decoded.bytes] : [] }
+  const { query } = decoded
+  const replies = await server.answer(query)
+  return { query, responses: replies.map((reply) => encodeReply(query, reply)) }
+}
+
+function toPacket(bytes: Uint8Array): ResponsePacket {
+  // The type declarations of dns-packet lack `rcode`, and mark the sections as optional although they are always
+  // present.
+  return dnsPacket.decode(Buffer.from(bytes)) as ResponsePacket
+}
+
+/**
+ * Truncates a UDP response until dns-packet's encoding of it fits. That encoding is larger than the daemon's, because
+ * it does not compress names. The result has TC set, and keeps only the OPT record and the first answers that fit.
+ */
+function truncatePacket(packet: ResponsePacket, limitBytes: number): ResponsePacket {
+  if (dnsPacket.encodingLength(packet) <= limitBytes) return packet
+  const emptied = {
+    ...packet,
+    flags: (packet.flags ?? 0) | dnsPacket.TRUNCATED_RESPONSE,
+    flag_tc: true,
+    answers: [],
+    authorities: [],
+    additionals: packet.additionals?.filter(({ type }) => type === 'OPT'),
+  }
+
+  let remainingBytes = limitBytes - dnsPacket.encodingLength(emptied)
+  const answers: ResponsePacket['answers'] = []
+  for (const record of packet.answers) {
+    const recordBytes = dnsPacket.encodingLength({ answers: [record] }) - headerBytes
+    if (recordBytes > remainingBytes) break
+    answers.push(record)
+    remainingBytes -= recordBytes
+  }
+  return { ...emptied, answers }
 }

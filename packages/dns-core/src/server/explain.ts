@@ -8,13 +8,13 @@
 import type { Explanation } from '@kubewire/kube-model'
 import type { ChainObserver } from '../chain/chain.ts'
 import type { Name } from '../message/name.ts'
-import { type Eventually, type Outcome, whenResolved } from '../message/outcome.ts'
+import { type Eventually, type Outcome, whenReady } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { targetOf } from '../message/record.ts'
-import { rcode, rcodeName, rrType } from '../message/record-types.ts'
-import type { Answer } from './answer-query.ts'
-import type { Listener } from './dns-server.ts'
-import { answerText, forwardedText, outcomeText, questionText } from './explain-text.ts'
+import { rcode, rcodeName, rrType, typeName } from '../message/record-types.ts'
+import type { Reply } from '../message/reply.ts'
+import { printRecord } from '../zone/print-record.ts'
+import type { Answer, Listener } from './dns-server.ts'
 
 /** How a query was handled: each plugin that ran, and the result. */
 export interface QueryExplanation extends Explanation {
@@ -41,14 +41,11 @@ interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
   readonly steps: PendingStep[]
 }
 
-/** Why a step ended in SERVFAIL. */
-interface StepFailure {
-  /** The upstreams that it could not reach, or `undefined` if it failed for another reason. */
-  readonly unreachedUpstreams: readonly string[] | undefined
-}
-
-/** The steps that ended in SERVFAIL. This is not stored in the steps, because those are returned to the caller. */
-type FailedSteps = Map<PendingStep, StepFailure>
+/**
+ * The steps that ended in SERVFAIL. Each maps to the upstreams that it could not reach, or to `undefined` if it failed
+ * for another reason. This is not stored in the steps, because those are returned to the caller.
+ */
+type FailedSteps = Map<PendingStep, readonly string[] | undefined>
 
 /** What has been observed of one query. `root` is the step of the server block, which contains those of its plugins. */
 interface Trace {
@@ -77,26 +74,26 @@ interface PluginCall {
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
   const root: PendingStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
   const trace: Trace = { root, failedSteps: new Map(), exceptionMessage: undefined }
-  return whenResolved(listener.answer(query, createTraceObserver(trace, query)), (answer) => {
+  return whenReady(listener.answer(query, observerOf(trace, query)), (answer) => {
     // `answer.facts.zone` is the zone of the server block that handled the query, if one did.
     const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
-    const upstreams = isServerFailure(answer) ? nestedUnreachedUpstreams(root, trace.failedSteps) : undefined
+    const upstreams = isServerFailure(answer) ? unreachedInside(root, trace.failedSteps) : undefined
     const why = reasonOf(trace, answer)
-    const cnameTarget = unresolvedCnameTarget(query, answer)
+    const openAlias = openAliasOf(query, answer)
     return {
       ...root,
       where: zone === undefined ? root.where : blockName(listener, zone),
       what: `${questionText(query)} → ${upstreams === undefined ? answerText(answer) : forwardedText(upstreams)}`,
       ...(why === undefined ? {} : { why }),
-      outcome: upstreams === undefined ? classifyAnswer(answer) : 'forwarded',
+      outcome: upstreams === undefined ? outcomeOf(answer) : 'forwarded',
       ...(zone === undefined ? {} : { zone }),
-      ...(cnameTarget === undefined ? {} : { openAlias: cnameTarget }),
+      ...(openAlias === undefined ? {} : { openAlias }),
     }
   })
 }
 
 /** Returns an observer that records in `trace` each plugin that the chain enters and leaves. */
-function createTraceObserver(trace: Trace, query: Query): ChainObserver {
+function observerOf(trace: Trace, query: Query): ChainObserver {
   const { root, failedSteps } = trace
   const stack: PluginCall[] = [{ step: root, query }]
   return {
@@ -112,13 +109,10 @@ function createTraceObserver(trace: Trace, query: Query): ChainObserver {
     leave(_name, outcome) {
       const step = stack.pop()?.step
       if (step === undefined) return
-      step.result = stepResultOf(outcome)
+      step.result = resultOf(outcome)
       // A plugin that only passes on the SERVFAIL of a plugin that it called inherits that plugin's upstreams.
-      if (isServerFailure(outcome)) {
-        const unreachedUpstreams = unreachedUpstreamsOf(outcome) ?? nestedUnreachedUpstreams(step, failedSteps)
-        failedSteps.set(step, { unreachedUpstreams })
-      }
-      const upstreams = failedSteps.get(step)?.unreachedUpstreams
+      if (isServerFailure(outcome)) failedSteps.set(step, unreachedBy(outcome) ?? unreachedInside(step, failedSteps))
+      const upstreams = failedSteps.get(step)
       step.what = upstreams === undefined ? outcomeText(outcome) : forwardedText(upstreams)
     },
     abort(cause) {
@@ -149,31 +143,71 @@ function isServerFailure(outcome: Outcome | Answer): boolean {
   return outcome.kind === 'reply' && outcome.reply.rcode === rcode.SERVFAIL
 }
 
-function unreachedUpstreamsOf(outcome: Outcome): readonly string[] | undefined {
+function unreachedBy(outcome: Outcome): readonly string[] | undefined {
   return outcome.kind === 'fail' ? outcome.unreached : undefined
 }
 
 /** Returns the upstreams that the last failed step inside a step could not reach. */
-function nestedUnreachedUpstreams({ steps }: PendingStep, failedSteps: FailedSteps): readonly string[] | undefined {
+function unreachedInside({ steps }: PendingStep, failedSteps: FailedSteps): readonly string[] | undefined {
   const last = steps.findLast((step) => failedSteps.has(step))
-  return last === undefined ? undefined : failedSteps.get(last)?.unreachedUpstreams
+  return last === undefined ? undefined : failedSteps.get(last)
 }
 
-function unresolvedCnameTarget({ type }: Query, answer: Answer): string | undefined {
+function forwardedText(upstreams: readonly string[]): string {
+  return `forwarded to ${upstreams.join(' or ')}, the response is not known offline`
+}
+
+function openAliasOf({ type }: Query, answer: Answer): string | undefined {
   if (answer.kind !== 'reply' || type === rrType.CNAME) return undefined
   const last = answer.reply.answer.at(-1)
   return last?.type === rrType.CNAME ? targetOf(last) : undefined
 }
 
-/** Returns the summary word of an explanation. Its field is named `outcome`, but is not a plugin's `Outcome`. */
-function classifyAnswer(answer: Answer): QueryExplanation['outcome'] {
+function outcomeOf(answer: Answer): QueryExplanation['outcome'] {
   if (answer.kind === 'stream') return 'transfer'
   if (answer.kind === 'none') return 'no reply'
   if (answer.reply.rcode !== rcode.NOERROR) return 'failure'
   return answer.reply.answer.length > 0 ? 'records' : 'no records'
 }
 
-function stepResultOf(outcome: Outcome): string {
+function questionText(query: Query): string {
+  return `${typeName(query.type)} ${query.name}`
+}
+
+function answerText(answer: Answer): string {
+  switch (answer.kind) {
+    case 'none':
+      return 'no reply'
+    case 'stream':
+      return `${answer.replies.reduce((sum, reply) => sum + reply.answer.length, 0)} records in ${answer.replies.length} messages`
+    case 'reply':
+      return replyText(answer.reply)
+  }
+}
+
+function resultOf(outcome: Outcome): string {
   if (outcome.kind === 'reply') return rcodeName(outcome.reply.rcode)
   return outcome.kind === 'fail' ? rcodeName(outcome.rcode) : outcome.kind
+}
+
+function outcomeText(outcome: Outcome): string {
+  switch (outcome.kind) {
+    case 'next':
+      return 'passes the query on'
+    case 'drop':
+      return 'drops the query'
+    case 'fail':
+      return `${rcodeName(outcome.rcode)}${outcome.error === undefined ? '' : `: ${outcome.error}`}`
+    case 'stream':
+      return `sends ${outcome.replies.length} messages`
+    case 'reply':
+      return replyText(outcome.reply)
+  }
+}
+
+function replyText(reply: Reply): string {
+  const records = reply.answer.map((record) => printRecord(record))
+  const code = rcodeName(reply.rcode)
+  if (records.length > 0) return `${code}, ${records.join(' | ')}`
+  return reply.rcode === rcode.NOERROR ? 'NODATA (the name exists, the type has no records)' : code
 }

@@ -5,29 +5,29 @@ import type { Ports } from '../chain/ports.ts'
 import type { ImportFiles } from '../corefile/expand-imports.ts'
 
 /** The file access that plugins and the Corefile parser need. */
-export interface InMemoryFiles extends Pick<Ports, 'readFile' | 'fileStamp' | 'listDirectory'> {
+export interface GivenFiles extends Pick<Ports, 'readFile' | 'fileStamp' | 'listDirectory'> {
   /** Finds the files of the Corefile's `import` directives. A relative pattern is relative to the importing file. */
   readonly imports: ImportFiles
   /** The paths, globs and directories that were requested but matched no file. */
-  readonly missingPaths: ReadonlySet<string>
+  readonly missing: ReadonlySet<string>
 }
 
 /** Creates the file system from file contents by path. Relative paths are relative to the Corefile's directory. */
-export function createInMemoryFiles(files: { readonly [path: string]: string }): InMemoryFiles {
+export function givenFiles(files: { readonly [path: string]: string }): GivenFiles {
   const texts = new Map(Object.entries(files).map(([path, text]) => [cleanPath(path), text]))
-  const missingPaths = new Set<string>()
-  const findMatchingPaths = (requested: string, isMatch: (path: string) => boolean): readonly string[] => {
+  const missing = new Set<string>()
+  const matching = (requested: string, isMatch: (path: string) => boolean): readonly string[] => {
     const found = [...texts.keys()].filter(isMatch).sort()
-    if (found.length === 0) missingPaths.add(requested)
+    if (found.length === 0) missing.add(requested)
     return found
   }
   const readFile = (path: string): string | undefined => {
     const text = texts.get(cleanPath(path))
-    if (text === undefined) missingPaths.add(path)
+    if (text === undefined) missing.add(path)
     return text
   }
   return {
-    missingPaths,
+    missing,
     readFile,
     // Plugins compare a file's stamp (normally its size and modification time) to detect changes. These files never
     // change, so the stamp is constant.
@@ -37,17 +37,14 @@ export function createInMemoryFiles(files: { readonly [path: string]: string }):
       // For the directory `.` it is empty, and all relative paths match.
       const prefix = cleanPath(directory).replace(/[^/]$/, '$&/')
       const isBelow = (path: string): boolean => (prefix === '' ? !path.startsWith('/') : path.startsWith(prefix))
-      return findMatchingPaths(directory, isBelow).map((path) => path.slice(prefix.length))
+      return matching(directory, isBelow).map((path) => path.slice(prefix.length))
     },
     imports: {
       read(pattern, importingFile) {
         // A relative pattern is prefixed with the importing file's directory: its path up to the last slash.
         const directory = pattern.startsWith('/') ? '' : importingFile.replace(/[^/]*$/, '')
-        const glob = globToRegExp(cleanPath(directory + pattern))
-        return findMatchingPaths(pattern, (path) => glob.test(path)).map((file) => ({
-          file,
-          text: texts.get(file) ?? '',
-        }))
+        const glob = globPattern(cleanPath(directory + pattern))
+        return matching(pattern, (path) => glob.test(path)).map((file) => ({ file, text: texts.get(file) ?? '' }))
       },
     },
   }
@@ -64,7 +61,7 @@ function cleanPath(path: string): string {
 }
 
 /** Converts a glob to a regular expression. Only `*` and `?` are wildcards, and neither matches a slash. */
-function globToRegExp(glob: string): RegExp {
+function globPattern(glob: string): RegExp {
   const literal = glob.replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
   return new RegExp(`^${literal.replaceAll('*', '[^/]*').replaceAll('?', '[^/]')}$`)
 }

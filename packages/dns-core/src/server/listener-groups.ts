@@ -12,7 +12,7 @@ export interface ListenerGroup<B> extends Pick<BlockKey, 'scheme' | 'port'> {
   /** The bind addresses. An empty list means all addresses. */
   readonly bind: string[]
   /** The zones served at these addresses, each with its server block. */
-  readonly zoneBlocks: { readonly zone: BlockKey['zone']; readonly block: B }[]
+  readonly members: { readonly zone: BlockKey['zone']; readonly block: B }[]
 }
 
 /**
@@ -27,10 +27,10 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
   const byAddress = new Map<string, ListenerGroup<B>>()
   for (const block of blocks) {
     for (const { scheme, port, zone } of block.plan.facts.keys) {
-      for (const address of resolveBindAddresses(block.plan, ports)) {
+      for (const address of addressesOf(block.plan, ports)) {
         const id = `${scheme} ${port} ${address}`
-        const group = byAddress.get(id) ?? { scheme, port, bind: address === '' ? [] : [address], zoneBlocks: [] }
-        group.zoneBlocks.push({ zone, block })
+        const group = byAddress.get(id) ?? { scheme, port, bind: address === '' ? [] : [address], members: [] }
+        group.members.push({ zone, block })
         byAddress.set(id, group)
       }
     }
@@ -38,7 +38,7 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
   // Then merge the addresses that are served by the same blocks into one listener.
   const byBlocks = new Map<string, ListenerGroup<B>>()
   for (const group of byAddress.values()) {
-    const id = `${group.scheme} ${group.port} ${group.zoneBlocks.map(({ block }) => blocks.indexOf(block))}`
+    const id = `${group.scheme} ${group.port} ${group.members.map(({ block }) => blocks.indexOf(block))}`
     const existing = byBlocks.get(id)
     if (existing === undefined) byBlocks.set(id, group)
     else existing.bind.push(...group.bind)
@@ -50,7 +50,7 @@ export function groupByAddress<B extends { readonly plan: ServerPlan }>(
  * Returns the addresses that a block binds, with interface names resolved and the `except` list removed. Returns `['']`
  * if the block listens on all addresses, in which case `except` has no effect.
  */
-function resolveBindAddresses({ plugins, bind }: ServerPlan, ports: Ports): readonly string[] {
+function addressesOf({ plugins, bind }: ServerPlan, ports: Ports): readonly string[] {
   // As in CoreDNS, `0.0.0.0` and `::` each mean all addresses of both families. `parseGoIp` returns the canonical form
   // of an IP address, or `undefined` for other text.
   const hasWildcard = bind.map(parseGoIp).some((address) => address === '0.0.0.0' || address === '::')

@@ -12,7 +12,7 @@ import type { Reply } from '../message/reply.ts'
 import { type ServerPlan, serverPlans } from '../plan/server-plans.ts'
 import type { FileConfig } from '../plugins/file/file.ts'
 import { createDnsServer, type DnsServer, type Listener } from './dns-server.ts'
-import { createInMemoryFiles } from './given-files.ts'
+import { givenFiles } from './given-files.ts'
 
 /** The files, environment variables and custom plugins that a Corefile can use. Each defaults to none. */
 export interface OfflineOptions {
@@ -37,9 +37,9 @@ export interface OfflineServer {
   /** Answers a query with one reply, several for a zone transfer, or none if the query is dropped. */
   answer(query: Query): Promise<readonly Reply[]>
   /** Warnings about files and variables that the Corefile names but the caller did not pass. */
-  readonly missingInputWarnings: readonly Problem[]
+  readonly missing: readonly Problem[]
   /** Warnings about what does not work offline: forwarding, other listeners, and plugins that could not start. */
-  readonly offlineLimitWarnings: readonly Problem[]
+  readonly unserved: readonly Problem[]
   close(): void
 }
 
@@ -67,7 +67,7 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
   const { plugins, env } = options
   // `imports` serves the Corefile's `import` directives, and `filePorts` the plugins. `missingPaths` collects the paths
   // that are requested but not in `options.files`.
-  const { imports, missingPaths, ...filePorts } = createInMemoryFiles(withoutUndefined(options.files))
+  const { imports, missing: missingPaths, ...filePorts } = givenFiles(withoutUndefined(options.files))
   const unsetVariables = new Set<string>()
   const environment = (name: string): string | undefined => {
     if (env?.[name] === undefined) unsetVariables.add(name)
@@ -97,8 +97,8 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
     plainDnsListeners[0] ??
     fail('expected a Corefile with a server block for plain DNS')
   return {
-    missingInputWarnings: buildMissingInputWarnings(missingPaths, unsetVariables),
-    offlineLimitWarnings: [...startWarnings, ...networkWarnings(server, listener)],
+    missing: missingInputWarnings(missingPaths, unsetVariables),
+    unserved: [...startWarnings, ...networkWarnings(server, listener)],
     async answer(query) {
       const result = await listener.answer(query)
       if (result.kind === 'none') return []
@@ -118,7 +118,7 @@ function startWarning(name: string, startError: string, missingPaths: ReadonlySe
   return warning('DNS_NEEDS_OPTION', 'plugin', name, startError + remedy, 'CoreDNS would not start')
 }
 
-function buildMissingInputWarnings(missingPaths: ReadonlySet<string>, unsetVariables: ReadonlySet<string>): Problem[] {
+function missingInputWarnings(missingPaths: ReadonlySet<string>, unsetVariables: ReadonlySet<string>): Problem[] {
   const fileWarnings = [...missingPaths]
     .filter((path) => !systemFiles.includes(path))
     .map((path) => warning('DNS_NEEDS_OPTION', 'File', path, 'the option files has no such path', 'it is not read'))

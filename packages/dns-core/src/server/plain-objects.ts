@@ -3,7 +3,7 @@
 
 import { type ClusterSnapshot, type KubeObject, keyOf, matchesSelector, parseSelector } from '@kubewire/kube-model'
 import type { ObjectSink } from '../chain/ports.ts'
-import { snapshotFieldOf } from '../extension/watched-kinds.ts'
+import { collectionNameOf } from '../extension/watched-kinds.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /**
@@ -12,18 +12,18 @@ import type { WatchedResource } from '../kube/cluster-view.ts'
  * The objects come from `snapshot` if the `ClusterSnapshot` type has a field for their kind, such as `services`. Other
  * kinds come from `otherObjects`. If that is needed but `undefined`, the sink gets nothing and is not marked as synced.
  */
-export function simulateInitialList(
+export function fillSink(
   resource: WatchedResource,
   sink: ObjectSink,
   snapshot: ClusterSnapshot,
   otherObjects: Iterable<KubeObject> | undefined,
 ): void {
-  const snapshotField = snapshotFieldOf(resource) as keyof ClusterSnapshot | undefined
+  const snapshotField = collectionNameOf(resource) as keyof ClusterSnapshot | undefined
   let objects: Iterable<KubeObject>
   if (snapshotField !== undefined) objects = snapshot[snapshotField] ?? []
   else if (otherObjects !== undefined) objects = [...otherObjects].filter((object) => isOfResource(resource, object))
   else return
-  for (const object of objects) simulateWatchEvent(resource, sink, keyOf(object), object)
+  for (const object of objects) applyToSink(resource, sink, keyOf(object), object)
   sink.markSynced()
 }
 
@@ -41,12 +41,7 @@ export function isOfResource({ kind, group }: WatchedResource, object: KubeObjec
  * or label selector. Otherwise it gets a copy, because it freezes its objects. If the resource has a `trim`, the sink
  * gets the result of its `apply` method instead, which drops data that the plugin does not need.
  */
-export function simulateWatchEvent(
-  resource: WatchedResource,
-  sink: ObjectSink,
-  key: string,
-  object?: KubeObject,
-): void {
+export function applyToSink(resource: WatchedResource, sink: ObjectSink, key: string, object?: KubeObject): void {
   const { namespace, labels } = object?.metadata ?? {}
   // An empty `resource.namespace` means all namespaces.
   const isInScope =

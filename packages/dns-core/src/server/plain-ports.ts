@@ -1,12 +1,22 @@
 // An offline implementation of `Ports`, the interface through which plugins do I/O, for the CLI, tests and examples. It
-// has a fixed clock, files from a map, and a snapshot of Kubernetes objects instead of an API server.
+// has a fixed clock, files from a map, and a snapshot of Kubernetes objects instead of an API server. The functions at
+// the end of the file apply a watch's selectors to those objects, as the API server would.
 
-import { type ClusterSnapshot, emptySnapshot, type KubeObject, type Problem } from '@kubewire/kube-model'
+import {
+  type ClusterSnapshot,
+  emptySnapshot,
+  type KubeObject,
+  matchesSelector,
+  type Problem,
+  parseSelector,
+} from '@kubewire/kube-model'
 import { skippedObjectErrors } from '@kubewire/kube-model/internal'
 import type { Ports } from '../chain/ports.ts'
-import { simulateInitialList } from './plain-objects.ts'
-import { findRecordlessProblems } from './unanswered.ts'
-import { watchedObjects } from './watch-selection.ts'
+import { importedServiceLabel } from '../kube/cluster-objects.ts'
+import type { WatchedKind, WatchRequest } from '../kube/cluster-view.ts'
+import type { ZoneIndex } from '../kube/zone-index.ts'
+import { fillSink } from './plain-objects.ts'
+import { unansweredServices } from './unanswered.ts'
 
 /** The objects, files, addresses and time that `plainPorts` provides. */
 export interface PlainWorld {
@@ -27,7 +37,7 @@ export interface PlainWorld {
  */
 export function plainPorts(fixture: PlainWorld = {}): Ports & { readonly problems?: readonly Problem[] } {
   const { snapshot = emptySnapshot } = fixture
-  return { problems: [...skippedObjectErrors(snapshot), ...findRecordlessProblems(snapshot)], ...offlinePorts(fixture) }
+  return { problems: [...skippedObjectErrors(snapshot), ...unansweredServices(snapshot)], ...offlinePorts(fixture) }
 }
 
 /** Like `plainPorts`, but does not check the objects for problems. */
@@ -55,7 +65,7 @@ export function offlinePorts(fixture: PlainWorld): Ports {
     },
     // Delivers the objects of one resource, also once, to any other plugin that watches them.
     watchObjects(resource, sink) {
-      simulateInitialList(resource, sink, snapshot, fixture.objects)
+      fillSink(resource, sink, snapshot, fixture.objects)
       return { close: () => {} }
     },
     hostAddresses: () => [],
@@ -69,4 +79,55 @@ export function offlinePorts(fixture: PlainWorld): Ports {
       throw new Error(message)
     },
   }
+}
+
+/**
+ * The field of a snapshot that holds the objects of each watched kind. An `ImportedSlice` is an EndpointSlice of a
+ * ServiceImport, which has the label `multicluster.kubernetes.io/service-name` (`importedServiceLabel`).
+ */
+export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot> = new Map([
+  ['Namespace', 'namespaces'],
+  ['Service', 'services'],
+  ['EndpointSlice', 'endpointSlices'],
+  ['Pod', 'pods'],
+  ['ServiceImport', 'serviceImports'],
+  ['ImportedSlice', 'endpointSlices'],
+])
+
+/** Returns the objects of a snapshot that a watch request selects, each with its kind. */
+export function watchedObjects(snapshot: ClusterSnapshot, request: WatchRequest): [WatchedKind, KubeObject][] {
+  const watched: [WatchedKind, KubeObject][] = []
+  for (const [kind, collection] of watchedCollections) {
+    for (const object of snapshot[collection]) if (isWatched(request, kind, object)) watched.push([kind, object])
+  }
+  return watched
+}
+
+/** Reports whether an object matches the selectors of a watch, as the API server would decide. */
+export function isWatched(request: WatchRequest, kind: WatchedKind, object: KubeObject): boolean {
+  const scope = request.kinds[kind]
+  if (scope === undefined) return false
+  const labels = object.metadata?.labels
+  if (kind === 'ImportedSlice' && labels?.[importedServiceLabel] === undefined) return false
+  const phase = (object as { readonly status?: { readonly phase?: string } }).status?.phase
+  // The only field selector in use excludes Pod phases, so a substring test is enough.
+  if (kind === 'Pod' && scope.fieldSelector.includes(`status.phase!=${phase}`)) return false
+  return matchesSelector(parseSelector(scope.labelSelector) ?? [], labels)
+}
+
+/**
+ * Applies one change to the kubernetes plugin's index, if the request watches that kind. A `change` without `object` is
+ * a deletion. An object that does not match the request's selectors is also removed from the index.
+ */
+export function applyObject(
+  index: ZoneIndex,
+  request: WatchRequest,
+  kind: WatchedKind,
+  change: { readonly namespace: string; readonly name: string; readonly object?: KubeObject },
+  nowMs: number,
+): void {
+  if (request.kinds[kind] === undefined) return
+  const { namespace, name, object } = change
+  const isSelected = object !== undefined && isWatched(request, kind, object)
+  index.apply(isSelected ? { kind, namespace, name, object } : { kind, namespace, name }, nowMs)
 }

@@ -2,17 +2,18 @@
 // resent; see hot/. Such a response bypasses the plugin chain, so every plugin that runs before the answering one must
 // allow that.
 //
-// Each exported function returns an object that dns-server.ts spreads into the block's `ServerFacts`, the information
-// about the block that accompanies each query. The object has one field, or none if pre-encoding is not possible.
+// Each exported function returns one field of the block's `ServerFacts`, or `{}` if pre-encoding is not possible: `hot`
+// for the replies of the kubernetes plugin, `searched` for the queries that `autopath` generates, and `cached` for the
+// replies of the cache. In each, `skipped` combines the plugins that are bypassed.
 
 import type { NamedPlugin } from '../chain/chain.ts'
 import type { ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
-import { isAnyZoneAtOrBelow, type Name } from '../message/name.ts'
+import { hasZoneUnder, type Name } from '../message/name.ts'
 import { withMaxUdpSize } from '../message/query.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
 
 /**
- * Returns, as the field `hot`, what the server needs to pre-encode the kubernetes plugin's replies.
+ * Returns what the server needs to pre-encode the kubernetes plugin's replies, or `{}` if that is not possible.
  * `plugins` are the block's plugins in chain order, and `blockZones` are the zones of all blocks of the listener.
  */
 export function kubernetesPreEncoding(
@@ -21,29 +22,20 @@ export function kubernetesPreEncoding(
   nowMs: () => number,
 ): Pick<ServerFacts, 'hot'> {
   const at = plugins.findIndex(({ plugin }) => isKubernetes(plugin))
-  const kubernetesPlugin = plugins[at]?.plugin
-  if (kubernetesPlugin === undefined || !isKubernetes(kubernetesPlugin)) return {}
+  const source = plugins[at]?.plugin
+  if (source === undefined || !isKubernetes(source)) return {}
   // A pre-encoded response bypasses the kubernetes plugin itself too.
-  const bypassed = queryHandlingPlugins(plugins.slice(0, at + 1))
-  const { options } = kubernetesPlugin.config
+  const bypassed = handlersOf(plugins.slice(0, at + 1))
+  const { options } = source.config
   const zones = options.zones.filter((zone) => bypassed.every((named) => mayBypassInZone(named, zone)))
   if (zones.length === 0) return {}
-  const combined = combineBypassedPlugins(bypassed, blockZones)
-  return {
-    hot: {
-      index: kubernetesPlugin.index,
-      options,
-      isShuffled: hasLoadbalance(bypassed),
-      nowMs,
-      zones,
-      skipped: combined,
-    },
-  }
+  const skipped = combineBypassedPlugins(bypassed, blockZones)
+  return { hot: { index: source.index, options, isShuffled: shuffles(bypassed), nowMs, zones, skipped } }
 }
 
 /**
- * Returns, as the field `searched`, the result of `kubernetesPreEncoding` for the plugins after `autopath`. `autopath`
- * and the cache use it to recognize which names formed from a client's DNS search list cannot exist.
+ * Like `kubernetesPreEncoding`, but considers only the plugins after `autopath`. `autopath` and the cache use the
+ * result to recognize which names formed from a client's DNS search list cannot exist.
  */
 export function autopathPreEncoding(
   plugins: readonly NamedPlugin[],
@@ -52,27 +44,25 @@ export function autopathPreEncoding(
   const at = plugins.findIndex(({ name }) => name === 'autopath')
   if (at < 0) return {}
   // The queries of `autopath` stay in their server block, so the zones of other blocks do not matter.
-  const preEncoding = kubernetesPreEncoding(plugins.slice(at + 1), [], nowMs).hot
-  return preEncoding === undefined ? {} : { searched: preEncoding }
+  const cluster = kubernetesPreEncoding(plugins.slice(at + 1), [], nowMs).hot
+  return cluster === undefined ? {} : { searched: cluster }
 }
 
-/** Returns, as the field `cached`, the conditions for pre-encoding the cache's replies. */
+/** Returns the conditions for pre-encoding the cache's replies, or `{}` if an earlier plugin prevents it. */
 export function cachePreEncoding(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
   const at = plugins.findIndex(({ name }) => name === 'cache')
   if (at < 0) return {}
-  const earlierHandlers = queryHandlingPlugins(plugins.slice(0, at))
+  const before = handlersOf(plugins.slice(0, at))
   // `autopath` is allowed only directly before the cache, because a plugin between them would see names other than the
   // client's. Its answers depend on the client's search list, so `needsCondition` makes the server store a response
   // only together with a check of which clients may get it.
-  const needsCondition = earlierHandlers.at(-1)?.name === 'autopath'
-  const bypassed = needsCondition ? earlierHandlers.slice(0, -1) : earlierHandlers
+  const needsCondition = before.at(-1)?.name === 'autopath'
+  const bypassed = needsCondition ? before.slice(0, -1) : before
   if (!bypassed.every(mayBypass)) return {}
-  return {
-    cached: { isShuffled: hasLoadbalance(bypassed), skipped: combineBypassedPlugins(bypassed, []), needsCondition },
-  }
+  return { cached: { isShuffled: shuffles(bypassed), skipped: combineBypassedPlugins(bypassed, []), needsCondition } }
 }
 
-function queryHandlingPlugins(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
+function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
   return plugins.filter(({ plugin }) => plugin.handle !== undefined)
 }
 
@@ -91,15 +81,13 @@ function mayBypassInZone(named: NamedPlugin, zone: Name): boolean {
   return typeof plugin.isTransparent === 'function' ? plugin.isTransparent(zone) : mayBypass(named)
 }
 
-function hasLoadbalance(bypassed: readonly NamedPlugin[]): boolean {
+function shuffles(bypassed: readonly NamedPlugin[]): boolean {
   return bypassed.some(({ name }) => name === 'loadbalance')
 }
 
 /**
- * Combines the bypassed plugins into one. Two of its methods return true only if they do for every plugin:
- * - `ignores(query)`: the query passes through unchanged. A plugin without this method is transparent, so it agrees.
- * - `treatsAlike(suffix)`: all names below `suffix` are handled the same way, so that one stored NXDOMAIN may answer
- *   them all. A plugin without this method disagrees.
+ * Combines the bypassed plugins into one, whose `ignores` and `treatsAlike` hold only if they hold for every plugin. A
+ * missing `ignores` counts as true, because that plugin is transparent. A missing `treatsAlike` counts as false.
  */
 function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
   const logging = bypassed.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
@@ -110,9 +98,10 @@ function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: re
       for (const { plugin } of bypassed) plugin.onChange?.(listener)
     },
     ignores: (query) => bypassed.every(({ plugin }) => plugin.ignores?.(query) ?? true),
-    // The names are not handled the same way if another server block serves some of them.
+    // `treatsAlike` reports whether all names below `suffix` are handled the same way, so that one NXDOMAIN may cover
+    // them. They are not if another server block serves some of them.
     treatsAlike: (suffix) =>
-      !isAnyZoneAtOrBelow(suffix, blockZones) && bypassed.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
+      !hasZoneUnder(suffix, blockZones) && bypassed.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {
       const logger = logging?.loggerFor?.(query, reply)
       // The `bufsize` plugin caps a query's UDP size at `maxUdpBytes` before `log` sees it, so log the capped size.

@@ -62,7 +62,7 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   const typeCode = typeNumber(type)
   if (typeCode === undefined) throw new Error(`expected a record type such as A or SRV, got ${JSON.stringify(type)}`)
   if (!isValidName(name)) throw new Error(`expected a DNS name, got ${JSON.stringify(name)}`)
-  const { objects, problems: skippedObjectProblems } = normalizeObjects(readManifestObjects(manifests))
+  const { objects, problems: skippedObjectProblems } = normalizeObjects(objectsOf(manifests))
   // `ports` are the plugins' interfaces to their environment, such as the cluster, files and clock, not network ports.
   // These are in memory. `snapshot` has the objects plus those that a cluster would add, such as EndpointSlices, and
   // `objects` has only the given ones, with API defaults.
@@ -74,15 +74,15 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
     ...skippedObjectProblems,
     // The last argument is the problem code of the warnings.
     ...misspeltOptionWarnings(options, optionNames, 'DNS_NEEDS_OPTION'),
-    ...server.missingInputWarnings,
+    ...server.missing,
   ]
   try {
     // Use TCP, so that a large response is not truncated.
     const query = queryOf(absoluteName(name), typeCode, { transport: 'tcp', client: { address: client, port: 53000 } })
     // The server sends one message, none if it drops the query, or possibly several for a zone transfer.
-    const sentReplies = await server.answer(query)
+    const sent = await server.answer(query)
     throwIfPluginThrew()
-    const replies = sentReplies.map((reply) => roundTripReply(query, reply))
+    const replies = sent.map((reply) => asReceived(query, reply))
     const lines = (section: 'answer' | 'authority' | 'additional'): string[] =>
       replies.flatMap((reply) => reply[section].map((record) => printRecord(record)))
     const rcode = replies[0] === undefined ? 'DROPPED' : rcodeName(replies[0].rcode)
@@ -124,14 +124,14 @@ function createExceptionDetector(): {
 }
 
 /** Encodes and decodes a reply, to get exactly what a client would receive. */
-function roundTripReply(query: Query, reply: Reply): Reply {
+function asReceived(query: Query, reply: Reply): Reply {
   const message = decodeMessage(encodeReply(query, reply))
   if (message === undefined) throw new Error('the response is malformed on the wire: a record does not fit its type')
   // `upstreamReply` only converts a decoded message to a `Reply`. No upstream is involved.
   return upstreamReply(message)
 }
 
-function readManifestObjects(manifests: string | readonly AnyObject[]): readonly AnyObject[] {
+function objectsOf(manifests: string | readonly AnyObject[]): readonly AnyObject[] {
   if (typeof manifests !== 'string') return manifests
   const { objects, problems } = parseManifests(manifests, 'manifests')
   const errors = problems.filter(({ severity }) => severity === 'error')

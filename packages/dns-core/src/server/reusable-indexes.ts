@@ -7,10 +7,10 @@ import { type ClusterSnapshot, emptySnapshot, type KubeObject, keyOf, objectKey 
 import { changedObjects } from '@kubewire/kube-model/internal/input'
 import type { WatchRequest } from '../kube/cluster-view.ts'
 import { createZoneIndex, type ZoneIndex } from '../kube/zone-index.ts'
-import { applyObject, snapshotFieldByKind } from './watch-selection.ts'
+import { applyObject, watchedCollections } from './plain-ports.ts'
 
 /** An index, and the snapshot that it currently reflects. */
-interface SnapshotIndex {
+interface FilledIndex {
   readonly index: ZoneIndex
   readonly snapshot: ClusterSnapshot
 }
@@ -19,7 +19,7 @@ interface SnapshotIndex {
 export class ReusableIndexes {
   readonly #snapshot: ClusterSnapshot
   /** Keyed by the JSON of the arguments of `open`. */
-  readonly #indexesByRequest = new Map<string, SnapshotIndex>()
+  readonly #filled = new Map<string, FilledIndex>()
   /** For each list of the snapshot, such as `services`, the position of each object in it. Built on first use. */
   readonly #positionsByCollection = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
 
@@ -28,9 +28,9 @@ export class ReusableIndexes {
     if (previous === undefined) return
     // Take over only the indexes that `previous` used. One that still reflects an older snapshot was never opened by
     // `previous`, so the Corefile no longer needs it.
-    for (const [key, entry] of previous.#indexesByRequest)
-      if (entry.snapshot === previous.#snapshot) this.#indexesByRequest.set(key, entry)
-    previous.#indexesByRequest.clear()
+    for (const [key, filled] of previous.#filled)
+      if (filled.snapshot === previous.#snapshot) this.#filled.set(key, filled)
+    previous.#filled.clear()
   }
 
   /**
@@ -40,7 +40,7 @@ export class ReusableIndexes {
    */
   open(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void } {
     const key = JSON.stringify([request, keepsZones])
-    const currentIndex = (): ZoneIndex => this.#syncIndex(key, request, keepsZones)
+    const currentIndex = (): ZoneIndex => this.#index(key, request, keepsZones)
     const index: ZoneIndex = {
       // The SOA serials of the zones. Unlike the lookups below, this keeps referring to the first real index.
       serials: currentIndex().serials,
@@ -52,41 +52,39 @@ export class ReusableIndexes {
       hasNamespace: (name) => currentIndex().hasNamespace(name),
       namespaceNames: () => [...this.#snapshot.namespaces].map(keyOf).filter(currentIndex().hasNamespace),
       service: (namespace, name) => currentIndex().service(namespace, name),
-      services: () => this.#sortInSnapshotOrder('services', currentIndex().services()),
-      servicesByAddress: (address) => this.#sortInSnapshotOrder('services', currentIndex().servicesByAddress(address)),
+      services: () => this.#inOrder('services', currentIndex().services()),
+      servicesByAddress: (address) => this.#inOrder('services', currentIndex().servicesByAddress(address)),
       servicesByExternalAddress: (address) =>
-        this.#sortInSnapshotOrder('services', currentIndex().servicesByExternalAddress(address)),
-      slices: (namespace, service) =>
-        this.#sortInSnapshotOrder('endpointSlices', currentIndex().slices(namespace, service)),
-      slicesByAddress: (address) =>
-        this.#sortInSnapshotOrder('endpointSlices', currentIndex().slicesByAddress(address)),
-      podsByAddress: (address) => this.#sortInSnapshotOrder('pods', currentIndex().podsByAddress(address)),
+        this.#inOrder('services', currentIndex().servicesByExternalAddress(address)),
+      slices: (namespace, service) => this.#inOrder('endpointSlices', currentIndex().slices(namespace, service)),
+      slicesByAddress: (address) => this.#inOrder('endpointSlices', currentIndex().slicesByAddress(address)),
+      podsByAddress: (address) => this.#inOrder('pods', currentIndex().podsByAddress(address)),
       imported: (namespace, name) => currentIndex().imported(namespace, name),
-      imports: () => this.#sortInSnapshotOrder('serviceImports', currentIndex().imports()),
+      imports: () => this.#inOrder('serviceImports', currentIndex().imports()),
       importedSlices: (namespace, service) =>
-        this.#sortInSnapshotOrder('endpointSlices', currentIndex().importedSlices(namespace, service)),
+        this.#inOrder('endpointSlices', currentIndex().importedSlices(namespace, service)),
     }
     return { index, close: () => {} }
   }
 
   /** Returns the index for a watch request, after applying the differences between its snapshot and this resolver's. */
-  #syncIndex(key: string, request: WatchRequest, keepsZones: boolean): ZoneIndex {
-    const { index, snapshot } = this.#indexesByRequest.get(key) ?? {
+  #index(key: string, request: WatchRequest, keepsZones: boolean): ZoneIndex {
+    const { index, snapshot } = this.#filled.get(key) ?? {
       index: createZoneIndex({ keepsZones }),
       snapshot: emptySnapshot,
     }
     if (snapshot === this.#snapshot) return index
     // The time of a change is used only for SOA serials. A snapshot has no such time, so the serials stay 0.
     const nowMs = 0
-    for (const [kind, collection] of snapshotFieldByKind) {
+    for (const [kind, collection] of watchedCollections) {
       if (request.kinds[kind] === undefined) continue
       const { removed, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
       // A changed object is in both lists. It is removed before it is added again, because the index ignores an update
       // with the same resourceVersion. `applyObject` removes an object when it is given only the name.
-      for (const object of removed) applyObject(index, request, kind, namespacedNameOf(object), nowMs)
-      for (const object of added) applyObject(index, request, kind, { object, ...namespacedNameOf(object) }, nowMs)
+      for (const object of removed) applyObject(index, request, kind, nameOf(object), nowMs)
+      for (const object of added) applyObject(index, request, kind, { object, ...nameOf(object) }, nowMs)
     }
-    this.#indexesByRequest.set(key, { index, snapshot: this.#snapshot })
+    this.#filled.set(key, { index, snapshot: this.#snapshot })
     return index
   }
 
@@ -94,10 +92,7 @@ export class ReusableIndexes {
    * Sorts values into the order of their objects in the snapshot. The index lists them in the order in which they
    * changed, but a reused index must give the same answers as a new one.
    */
-  #sortInSnapshotOrder<T extends ReturnType<typeof namespacedNameOf>>(
-    collection: keyof ClusterSnapshot,
-    values: Iterable<T>,
-  ): readonly T[] {
+  #inOrder<T extends ReturnType<typeof nameOf>>(collection: keyof ClusterSnapshot, values: Iterable<T>): readonly T[] {
     const list = [...values]
     if (list.length < 2) return list
     const positions =
@@ -109,6 +104,6 @@ export class ReusableIndexes {
   }
 }
 
-function namespacedNameOf({ metadata }: KubeObject): { readonly namespace: string; readonly name: string } {
+function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonly name: string } {
   return { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }
 }

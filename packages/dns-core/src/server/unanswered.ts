@@ -16,14 +16,14 @@ import {
   serviceNameLabel,
 } from '@kubewire/kube-model'
 import { changedObjects } from '@kubewire/kube-model/internal/input'
-import { hostFamilyOf } from '../kube/go-ip.ts'
+import { recordFamily } from '../kube/go-ip.ts'
 
 /**
  * The Services and EndpointSlices that may get no records, because an address is missing or invalid. Headless Services
  * are included, because `None` is not an address. Keeping this list avoids checking every object after each change.
  */
 export interface RecordlessCandidates {
-  /** All objects that were examined. The next call of `findRecordlessCandidates` uses them to see what has changed. */
+  /** All objects that were examined. The next call of `findCandidates` uses them to see what has changed. */
   readonly snapshot: ClusterSnapshot
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
@@ -33,23 +33,21 @@ export interface RecordlessCandidates {
  * Finds the objects with a missing or invalid address. Given an earlier result, it examines only the objects that have
  * changed.
  */
-export function findRecordlessCandidates(
-  snapshot: ClusterSnapshot,
-  previous?: RecordlessCandidates,
-): RecordlessCandidates {
-  const services = changedObjects(previous?.snapshot.services ?? [], snapshot.services)
-  const slices = changedObjects(previous?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
-  const gone = new Set([...services.removed, ...slices.removed])
+export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCandidates): RecordlessCandidates {
+  const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
+  const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
+  const removed = new Set([...services.removed, ...slices.removed])
   // A changed object is in both `removed` and `added`, so it is examined again.
-  const unchanged = <T extends KubeObject>(earlier: readonly T[] = []): T[] => earlier.filter((item) => !gone.has(item))
+  const unchanged = <T extends KubeObject>(earlier: readonly T[] = []): T[] =>
+    earlier.filter((item) => !removed.has(item))
   const lacksAddress = ({ spec }: Service): boolean =>
     !isAddress(spec?.clusterIP ?? '') || isMissingOrInvalid(spec?.clusterIPs)
   const hasInvalidAddress = ({ endpoints = [] }: EndpointSlice): boolean =>
     endpoints.some(({ addresses }) => isMissingOrInvalid(addresses))
   return {
     snapshot,
-    services: [...unchanged(previous?.services), ...services.added.filter(lacksAddress)],
-    slices: [...unchanged(previous?.slices), ...slices.added.filter(hasInvalidAddress)],
+    services: [...unchanged(before?.services), ...services.added.filter(lacksAddress)],
+    slices: [...unchanged(before?.slices), ...slices.added.filter(hasInvalidAddress)],
   }
 }
 
@@ -57,7 +55,7 @@ export function findRecordlessCandidates(
  * Returns a warning for each Service or endpoint that gets no records. If `candidates` is given, only those objects are
  * checked. Pass it only if every Namespace exists, because a missing Namespace does not make a Service a candidate.
  */
-export function findRecordlessProblems(
+export function unansweredServices(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
   candidates?: RecordlessCandidates,
 ): readonly Problem[] {
@@ -66,7 +64,7 @@ export function findRecordlessProblems(
   const slicesToCheck = [...(candidates?.slices ?? endpointSlices)].sort(compareObjects)
   return [
     ...servicesToCheck.flatMap((service) => serviceProblem(service, namespaces, headlessWithSlices) ?? []),
-    ...slicesToCheck.flatMap(invalidEndpointProblems),
+    ...slicesToCheck.flatMap(invalidEndpoints),
   ]
 }
 
@@ -113,7 +111,7 @@ function headlessKeysWithSlices(services: readonly Service[], slices: Iterable<E
   return keys
 }
 
-function invalidEndpointProblems(slice: EndpointSlice): readonly Problem[] {
+function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {
   const addresses = slice.addressType === 'FQDN' ? [] : (slice.endpoints ?? []).flatMap((item) => item.addresses ?? [])
   return addresses
     .filter((text) => !isAddress(text))
@@ -132,6 +130,6 @@ function isMissingOrInvalid(addresses: readonly string[] | undefined): boolean {
 }
 
 function isAddress(text: string): boolean {
-  // `hostFamilyOf` returns `A` or `AAAA` for an IP address, and `name` for any other text.
-  return hostFamilyOf(text) !== 'name'
+  // `recordFamily` returns `A` or `AAAA` for an IP address, and `name` for any other text.
+  return recordFamily(text) !== 'name'
 }

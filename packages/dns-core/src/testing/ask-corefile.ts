@@ -24,12 +24,12 @@ export interface TestFixture extends Omit<PlainWorld, 'snapshot'> {
 
 /** Returns the problems of a Corefile, as the daemon prints them. */
 export function problemsOf(corefile: string): string[] {
-  return parseTestCorefile(corefile).problems.map(printCorefileProblem)
+  return planOf(corefile).problems.map(printCorefileProblem)
 }
 
 /** Starts a server. Throws if the Corefile has any problem. */
 export function testServer(corefile: string, fixture: TestFixture = {}): DnsServer {
-  const { value, problems } = parseTestCorefile(corefile, fixture.plugins)
+  const { value, problems } = planOf(corefile, fixture.plugins)
   if (problems.length > 0) throw new Error(problems.map(printCorefileProblem).join('\n'))
   const ports = { ...plainPorts({ ...fixture, snapshot: snapshotOf(fixture.objects ?? []) }), ...fixture.ports }
   return createDnsServer(value, ports)
@@ -51,7 +51,7 @@ export async function queryServer(server: DnsServer, queryText: string, extra: P
   return printReply(answer.reply)
 }
 
-function parseTestCorefile(corefile: string, plugins?: TestFixture['plugins']): ReturnType<typeof serverPlans> {
+function planOf(corefile: string, plugins?: TestFixture['plugins']): ReturnType<typeof serverPlans> {
   return serverPlans(corefile, {
     fileName: 'Corefile',
     root: '/etc',

@@ -50,17 +50,16 @@ export function dnsOf(
 function addressesOf(name: string, objects: readonly KubeObject[]): readonly string[] {
   // Expand the short name. `pods` has the Pods of a workload such as a Deployment.
   const {
-    expandedText,
+    expandedText: text,
     snapshot,
     pods = [],
   } = resolveConnectionEnd(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
   if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
-  // `expandedText` is the resolved name, such as `service/shop/api:80`.
-  const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(expandedText) ?? []
+  // `text` is the resolved name, such as `service/shop/api:80`.
+  const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(text) ?? []
   const { clusterIP, clusterIPs = [] } = snapshot.services.get(service, namespace)?.spec ?? {}
-  // Unless the Service is headless, `parseConnectionEnd` finds the object's primary IP. `clusterIPs` adds the address
-  // of a second IP family.
-  if (clusterIP !== 'None') return [...new Set([parseConnectionEnd(expandedText, snapshot).ip.text, ...clusterIPs])]
+  // Unless the Service is headless, `parseConnectionEnd` finds the object's primary IP. `clusterIPs` adds a second IP family.
+  if (clusterIP !== 'None') return [...new Set([parseConnectionEnd(text, snapshot).ip.text, ...clusterIPs])]
   return [...snapshot.endpointSlices]
     .filter(({ metadata }) => metadata?.namespace === namespace && metadata?.labels?.[serviceNameLabel] === service)
     .flatMap(({ endpoints = [] }) => endpoints.filter(({ conditions }) => conditions?.ready !== false))

@@ -55,7 +55,7 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
   })
   if (uncertainty !== undefined) throw new Error(`the answer to ${question} is not known: ${uncertainty}`)
 
-  const receivedText =
+  const found =
     received === undefined
       ? 'no reply'
       : [received.rcode, ...received.answer.map((record) => printRecord(record))].join('\n  ')
@@ -63,8 +63,8 @@ async function toAnswer(dns: DnsUnderTest, question: string, expected: Expected)
     pass: differences.length === 0,
     message: () =>
       differences.length === 0
-        ? `${question}: expected a different answer, found\n  ${receivedText}`
-        : `${question}: ${differences.join('; ')}\nfound ${receivedText}`,
+        ? `${question}: expected a different answer, found\n  ${found}`
+        : `${question}: ${differences.join('; ')}\nfound ${found}`,
   }
 }
 
@@ -76,7 +76,7 @@ function createComparison(
   if (namesObject(expected) && dns.addressesOf !== undefined) {
     const expectedAddresses = dns.addressesOf(expected)
     return (received) =>
-      answerHasAddresses(received, expectedAddresses)
+      answersWith(received, expectedAddresses)
         ? []
         : [`expected the addresses of ${expected} (${expectedAddresses.join(', ')})`]
   }
@@ -85,18 +85,18 @@ function createComparison(
 }
 
 /** Reports whether a reply's answer section has at least one address, and exactly the expected ones. */
-function answerHasAddresses(received: SeenReply | undefined, expectedAddresses: readonly string[]): boolean {
-  const receivedAddresses: string[] = []
+function answersWith(received: SeenReply | undefined, expectedAddresses: readonly string[]): boolean {
+  const found: string[] = []
   for (const record of received?.answer ?? []) {
     const address = / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1]
-    if (address !== undefined) receivedAddresses.push(address)
+    if (address !== undefined) found.push(address)
   }
-  const [firstFound] = receivedAddresses
+  const [firstFound] = found
   if (firstFound === undefined) return false
   // A reply has addresses of only one IP family, so compare it with the expected addresses of that family.
   const isIpv6 = firstFound.includes(':')
   const expectedOfFamily = expectedAddresses.filter((address) => address.includes(':') === isIpv6)
-  return hasSameAddresses(receivedAddresses, expectedOfFamily)
+  return hasSameAddresses(found, expectedOfFamily)
 }
 
 function hasSameAddresses(a: readonly string[], b: readonly string[]): boolean {

@@ -6,19 +6,16 @@
 //
 // An "exchange" is one query and the wait for its response. It takes an idle connection or dials a new one. If the
 // limits allow neither, it waits in a queue. By default, one timeout covers the whole exchange. If the caller limits
-// concurrent handshakes (`maxHandshakes`), the exchange's timer restarts for each of these phases:
-// 1. The wait in the queue, limited by the exchange's `timeoutMs`.
-// 2. The handshake of a new connection, limited by the option `handshakeTimeoutMs` if that is set, else by `timeoutMs`.
-// 3. The wait for the response, limited by `timeoutMs`.
+// concurrent handshakes (`maxHandshakes`), the queue, the handshake and the response each have their own timeout.
 
 import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/ports.ts'
 import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
-import { borrowEncodedQuery } from '../wire/encode-query.ts'
+import { writeQuery } from '../wire/encode-query.ts'
 import { flagsOffset, headerBytes, qrFlag } from '../wire/layout.ts'
 import { readUint16 } from '../wire/reader.ts'
 import { writeUint16 } from '../wire/write-record.ts'
-import { exchangeErrorText, exchangeTimeoutText, type FailedExchange } from './exchange-error.ts'
+import { exchangeErrorText, type FailedExchange, timeoutText } from './exchange-error.ts'
 import { exchangeFailure, readResponse } from './exchange-result.ts'
 
 /** A connected socket that carries whole messages. @beta */
@@ -159,7 +156,7 @@ export class ConnectionPool {
 
   private start(exchange: Exchange): void {
     try {
-      const message = borrowEncodedQuery(exchange.query)
+      const message = writeQuery(exchange.query)
       // The message ID is the first field of the DNS header.
       writeUint16(message, 0, exchange.id)
       const connection = this.takeIdle() ?? this.dial()
@@ -169,7 +166,6 @@ export class ConnectionPool {
       connection.exchange = exchange
       connection.lastUsedMs = this.ports.nowMs()
       exchange.connection = connection
-      // The handshake phase begins.
       if (this.handshaking.has(connection)) this.restartTimer(exchange, this.options.handshakeTimeoutMs)
       connection.socket.send(message)
     } catch (cause) {
@@ -183,8 +179,7 @@ export class ConnectionPool {
       if (!this.hasCapacity()) return
       this.queued.delete(exchange)
       // The time spent in the queue does not count against the handshake or the response.
-      const hasPhaseTimeouts = this.ports.maxHandshakes !== undefined
-      if (hasPhaseTimeouts) this.restartTimer(exchange)
+      if (this.ports.maxHandshakes !== undefined) this.restartTimer(exchange)
       this.start(exchange)
     }
   }
@@ -211,7 +206,6 @@ export class ConnectionPool {
       onError: (cause) => this.fail(connection, cause),
       onConnected: () => {
         this.handshaking.delete(connection)
-        // The response phase begins.
         this.restartTimer(connection.exchange)
         this.startQueued()
       },
@@ -258,7 +252,7 @@ export class ConnectionPool {
   private timeOut(exchange: Exchange): void {
     const { connection } = exchange
     this.queued.delete(exchange)
-    const error = exchangeTimeoutText(this.describe(connection))
+    const error = timeoutText(this.describe(connection))
     this.finish(exchange, { kind: 'error', error, isTimeout: true, wasCached: false })
     // Close idle connections that have not been used since this query was sent. They may be dead too, for example if a
     // NAT lost its state.

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { exchangeErrorText, exchangeTimeoutText } from './exchange-error.ts'
+import { exchangeErrorText, timeoutText } from './exchange-error.ts'
 
 const local = { address: '192.0.2.1', port: 40000 }
 const remote = '192.0.2.53:53'
@@ -8,14 +8,10 @@ const refused = Object.assign(new Error('recvmsg ECONNREFUSED'), { code: 'ECONNR
 it.each([
   [
     'a read timeout',
-    exchangeTimeoutText({ network: 'udp', local, remote }),
+    timeoutText({ network: 'udp', local, remote }),
     'read udp 192.0.2.1:40000->192.0.2.53:53: i/o timeout',
   ],
-  [
-    'a dial timeout',
-    exchangeTimeoutText({ network: 'tcp', local: undefined, remote }),
-    'dial tcp 192.0.2.53:53: i/o timeout',
-  ],
+  ['a dial timeout', timeoutText({ network: 'tcp', local: undefined, remote }), 'dial tcp 192.0.2.53:53: i/o timeout'],
   [
     'a closed UDP port',
     exchangeErrorText(refused, { network: 'udp', local, remote }),
@@ -28,7 +24,7 @@ it.each([
   ],
   [
     'a timeout between IPv6 addresses',
-    exchangeTimeoutText({ network: 'udp', local: { address: '2001:db8::1', port: 1 }, remote: '[2001:db8::53]:53' }),
+    timeoutText({ network: 'udp', local: { address: '2001:db8::1', port: 1 }, remote: '[2001:db8::53]:53' }),
     'read udp [2001:db8::1]:1->[2001:db8::53]:53: i/o timeout',
   ],
   [

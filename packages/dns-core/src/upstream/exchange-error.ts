@@ -12,7 +12,7 @@ export interface FailedExchange {
 }
 
 /** Formats a timeout, such as `read udp 192.0.2.1:40000->192.0.2.53:53: i/o timeout`. */
-export function exchangeTimeoutText(failed: FailedExchange): string {
+export function timeoutText(failed: FailedExchange): string {
   return `${operationText(failed)}: i/o timeout`
 }
 

@@ -25,8 +25,8 @@ export function writeIpv6(bytes: Uint8Array, offset: number, text: string): void
   const gap = text.indexOf('::')
   const head = gap < 0 ? text : text.slice(0, gap)
   const tail = gap < 0 ? '' : text.slice(gap + 2)
-  const left = parseGroups(head)
-  const right = parseGroups(tail)
+  const left = groupsOf(head)
+  const right = groupsOf(tail)
   for (const [i, group] of left.entries()) writeGroup(bytes, offset + 2 * i, group)
   for (const [i, group] of right.entries()) writeGroup(bytes, offset + 16 - 2 * (right.length - i), group)
 }
@@ -48,14 +48,14 @@ export function readIpv6(bytes: Uint8Array, offset: number): string {
   for (let i = 0; i < 16; i += 2) groups.push(((bytes[offset + i] ?? 0) << 8) | (bytes[offset + i + 1] ?? 0))
   const isIpv4Mapped = groups[5] === 0xffff && groups.slice(0, 5).every((group) => group === 0)
   if (isIpv4Mapped) return `::ffff:${readIpv4(bytes, offset + 12)}`
-  const { start, length } = longestZeroRun(groups)
+  const { start, length } = longestZeros(groups)
   // `::` must not replace a single zero group (RFC 5952 §4.2.2).
   if (length < 2) return printGroups(groups)
   return `${printGroups(groups.slice(0, start))}::${printGroups(groups.slice(start + length))}`
 }
 
 /** Parses IPv6 text without `::` into 16-bit groups. An embedded IPv4 address yields two groups. */
-function parseGroups(text: string): number[] {
+function groupsOf(text: string): number[] {
   if (text === '') return []
   const groups: number[] = []
   for (const part of text.split(':')) {
@@ -77,7 +77,7 @@ function printGroups(groups: readonly number[]): string {
 }
 
 /** Finds the first longest run of zero groups, which is the one that `::` replaces. */
-function longestZeroRun(groups: readonly number[]): { readonly start: number; readonly length: number } {
+function longestZeros(groups: readonly number[]): { readonly start: number; readonly length: number } {
   let best = { start: 0, length: 0 }
   let start = 0
   while (start < groups.length) {

@@ -13,11 +13,6 @@ const pointerOffsetLimit = 16384
 const dotCode = 46
 const backslashCode = 92
 
-/** Writes an absolute name in full, and returns the offset after it, or -1 if it is invalid or does not fit. */
-export function writeUncompressedName(bytes: Uint8Array, start: number, name: string): number {
-  return writeName(bytes, start, bytes.length, name, undefined, false)
-}
-
 /**
  * Writes an absolute name and returns the offset after it. Returns -1 if it would exceed `limit`, or a label is empty
  * or too long.
@@ -35,7 +30,7 @@ export function writeName(
   offsets: NameOffsets | undefined,
   mayCompress: boolean,
 ): number {
-  if (offsets === undefined && isAbsoluteWithoutEscapes(name)) return writeNameFastPath(bytes, start, limit, name)
+  if (offsets === undefined && isPlainName(name)) return writePlainName(bytes, start, limit, name)
   let at = start
   let rest = name
   while (rest !== '.' && rest !== '') {
@@ -63,7 +58,7 @@ export function writeName(
 }
 
 /** Reports whether a name is absolute, is not the root, and has no escapes. */
-function isAbsoluteWithoutEscapes(name: string): boolean {
+function isPlainName(name: string): boolean {
   return name.length > 1 && name.charCodeAt(name.length - 1) === dotCode && !name.includes('\\')
 }
 
@@ -71,7 +66,7 @@ function isAbsoluteWithoutEscapes(name: string): boolean {
  * The fast path for a name without escapes or compression: copies it in one pass, shifted by one byte. At each dot, the
  * length of the label that just ended is written in front of that label, at `lengthAt`: `ab.c.` gives `2 a b 1 c 0`.
  */
-function writeNameFastPath(bytes: Uint8Array, start: number, limit: number, name: string): number {
+function writePlainName(bytes: Uint8Array, start: number, limit: number, name: string): number {
   if (start + name.length + 1 > limit) return -1
   let lengthAt = start
   for (let i = 0; i < name.length; i++) {

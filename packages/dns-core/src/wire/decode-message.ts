@@ -19,7 +19,7 @@ import {
   recordFieldsBytes,
   typeAndClassBytes,
 } from './layout.ts'
-import { hasCompleteEdnsOptions, readName, readUint16, readUint32 } from './reader.ts'
+import { hasWholeOptions, readName, readUint16, readUint32 } from './reader.ts'
 
 /** A decoded DNS message. `flags` is the second 16-bit word of its header. */
 export interface Message {
@@ -61,8 +61,7 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
       const parsed = readRecord(bytes, at, questions[0]?.name)
       if (!parsed) return undefined
       at = parsed.end
-      if (parsed.record.type === rrType.OPT && section === message.additional)
-        message.edns = decodeOptRecord(parsed.record)
+      if (parsed.record.type === rrType.OPT && section === message.additional) message.edns = ednsOf(parsed.record)
       else section.push(parsed.record)
     }
   }
@@ -95,14 +94,14 @@ function readRecord(
   const at = owner.end + recordFieldsBytes
   const end = at + readUint16(bytes, owner.end + 8)
   if (end > bytes.length) return undefined
-  if (type === rrType.OPT && !hasCompleteEdnsOptions(bytes, at, end)) return undefined
-  const data = readRecordData(bytes, at, end, type)
+  if (type === rrType.OPT && !hasWholeOptions(bytes, at, end)) return undefined
+  const data = readData(bytes, at, end, type)
   if (!data) return undefined
   const ttlSeconds = readUint32(bytes, owner.end + 4)
   return { record: { name: owner.name, type, class: readUint16(bytes, owner.end + 2), ttlSeconds, data }, end }
 }
 
-function readRecordData(bytes: Uint8Array, at: number, end: number, type: number): RecordData | undefined {
+function readData(bytes: Uint8Array, at: number, end: number, type: number): RecordData | undefined {
   // Empty record data, as in a dynamic update (RFC 2136) or an OPT record without options, is accepted for every type.
   if (at === end) return { kind: 'opaque', bytes: bytes.slice(at, end) }
   switch (type) {
@@ -197,7 +196,7 @@ function readStrings(bytes: Uint8Array, start: number, end: number): string[] | 
  * Decodes an OPT record (RFC 6891 §6.1). Its class field is the UDP size. Its TTL field holds the high bits of the
  * response code (1 byte), the EDNS version (1 byte) and flags such as DNSSEC OK (2 bytes).
  */
-function decodeOptRecord(record: DnsRecord): NonNullable<Message['edns']> {
+function ednsOf(record: DnsRecord): NonNullable<Message['edns']> {
   const ttl = record.ttlSeconds
   const options: { code: number; data: Uint8Array }[] = []
   const bytes = record.data.kind === 'opaque' ? record.data.bytes : new Uint8Array()

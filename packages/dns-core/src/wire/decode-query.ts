@@ -1,7 +1,7 @@
 // Decodes a client's message into a `Query`, or decides how to reject it. The checks and response codes are those of
 // CoreDNS (core/dnsserver) and its DNS library, miekg/dns (DefaultMsgAcceptFunc). No input causes an exception.
 
-import { estimateQuerySizeBytes, type PeerAddress, type Query, type Transport } from '../message/query.ts'
+import { type PeerAddress, type Query, questionBytes, type Transport } from '../message/query.ts'
 import { opcode, rcode, rrType } from '../message/record-types.ts'
 import { decodeMessage, type Message } from './decode-message.ts'
 import {
@@ -65,7 +65,7 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   const type = bytesAfterName === 0 ? 0 : readUint16(bytes, qname.end)
   const recordClass = bytesAfterName <= 2 ? 0 : readUint16(bytes, qname.end + 2)
   const question = { name: qname.name, type, class: recordClass }
-  return { kind: 'query', query: buildQuery(bytes, flags, arrival, question, qname.end + typeAndClassBytes) }
+  return { kind: 'query', query: queryFrom(bytes, flags, arrival, question, qname.end + typeAndClassBytes) }
 }
 
 /** Decodes a query that has records in addition to its question, usually an OPT record. */
@@ -74,11 +74,9 @@ function decodeQueryWithRecords(bytes: Uint8Array, flags: number, arrival: Arriv
   const question = message?.questions[0]
   if (!message || !question) return rejectWithQuestion(bytes)
   const { edns } = message
-  // The uncompressed size, for logs and metrics. The estimate covers the header, the question and any OPT record.
-  const sizeBytes =
-    estimateQuerySizeBytes(edns === undefined ? question : { name: question.name, edns }) +
-    uncompressedRecordsSize(message)
-  const query: { -readonly [K in keyof Query]: Query[K] } = buildQuery(bytes, flags, arrival, question, sizeBytes)
+  // The uncompressed size, for logs and metrics. `questionBytes` counts the header, the question and any OPT record.
+  const sizeBytes = questionBytes(edns === undefined ? question : { name: question.name, edns }) + recordBytes(message)
+  const query: { -readonly [K in keyof Query]: Query[K] } = queryFrom(bytes, flags, arrival, question, sizeBytes)
   if (edns !== undefined) query.edns = edns
   // An IXFR query has the client's current SOA record in its authority section (RFC 1995 §3).
   const soa = message.authority[0]?.data
@@ -87,7 +85,7 @@ function decodeQueryWithRecords(bytes: Uint8Array, flags: number, arrival: Arriv
 }
 
 // Builds every query from one object literal, so that V8 gives them all the same shape.
-function buildQuery(
+function queryFrom(
   bytes: Uint8Array,
   flags: number,
   arrival: Arrival,
@@ -113,11 +111,11 @@ function buildQuery(
 }
 
 /** Returns the uncompressed size of a message's records, excluding OPT. */
-function uncompressedRecordsSize({ answer, authority, additional }: Message): number {
+function recordBytes({ answer, authority, additional }: Message): number {
   const records = [...answer, ...authority, ...additional]
   if (records.length === 0) return 0
-  // Measure each record by writing it to a scratch buffer at offset 0. Without `nameOffsets`, names are not compressed.
-  const target = { bytes: new Uint8Array(65_535), limit: 65_535, nameOffsets: undefined }
+  // Measure each record by writing it to a scratch buffer at offset 0. Without `offsets`, names are not compressed.
+  const target = { bytes: new Uint8Array(65_535), limit: 65_535, offsets: undefined }
   return records.reduce((sum, record) => sum + writeRecord(target, 0, record), 0)
 }
 

@@ -2,7 +2,7 @@
 // server may compress such names (RFC 3597 §4). A compression pointer is an offset into the upstream's message, so it
 // would be invalid once the record is copied to another message.
 
-import { writeUncompressedName } from './compress.ts'
+import { writeName } from './compress.ts'
 import { maxNameBytes } from './layout.ts'
 import { readName } from './reader.ts'
 
@@ -43,8 +43,8 @@ export function decompressRecordData(
   for (let i = 0; i < layout.nameCount; i++) {
     const embedded = readName(bytes, readAt)
     if (embedded === undefined || embedded.end > end) return undefined
-    // The result is the offset after the name, or negative on failure.
-    writeAt = writeUncompressedName(out, writeAt, embedded.name)
+    // The last two arguments turn compression off. The result is the offset after the name, or negative on failure.
+    writeAt = writeName(out, writeAt, out.length, embedded.name, undefined, false)
     if (writeAt < 0) return undefined
     readAt = embedded.end
   }

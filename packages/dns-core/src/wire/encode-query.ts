@@ -1,8 +1,8 @@
 // Encodes a query in wire format, for upstream exchanges, probes and tests.
 
-import { estimateQuerySizeBytes, type Query } from '../message/query.ts'
+import { type Query, questionBytes } from '../message/query.ts'
 import { rrClass, rrType } from '../message/record-types.ts'
-import { writeUncompressedName } from './compress.ts'
+import { writeName } from './compress.ts'
 import { writeOpt } from './edns.ts'
 import {
   additionalCountOffset,
@@ -21,7 +21,7 @@ import { writeUint16, writeUint32 } from './write-record.ts'
 
 /** Encodes a query. `edns` adds an OPT record, and `ixfrSerial` adds an SOA record to the authority section. */
 export function encodeQuery(query: Omit<Query, 'client' | 'local' | 'sizeBytes' | 'transport'>): Uint8Array {
-  return borrowEncodedQuery(query).slice()
+  return writeQuery(query).slice()
 }
 
 /** The buffer that every call reuses. It has the maximum size of a DNS message. */
@@ -30,9 +30,9 @@ const scratch = new Uint8Array(65_535)
 const ixfrSoaBytes = 34
 
 /** Like `encodeQuery`, but returns a view of a shared buffer, which the next call of either function overwrites. */
-export function borrowEncodedQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array {
-  // `estimateQuerySizeBytes` counts the header and the OPT record as well as the question.
-  const length = estimateQuerySizeBytes(query) + (query.ixfrSerial === undefined ? 0 : ixfrSoaBytes)
+export function writeQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array {
+  // `questionBytes` counts the header and the OPT record as well as the question.
+  const length = questionBytes(query) + (query.ixfrSerial === undefined ? 0 : ixfrSoaBytes)
   if (length > scratch.length) throw new Error(`expected a query that fits on the wire, got ${length} bytes`)
   // Clear what the previous query left, so that fields which are not written below are 0.
   const bytes = scratch.fill(0, 0, length + 1)
@@ -41,7 +41,8 @@ export function borrowEncodedQuery(query: Parameters<typeof encodeQuery>[0]): Ui
     (query.recursionDesired ? rdFlag : 0) | (query.authenticData ? adFlag : 0) | (query.checkingDisabled ? cdFlag : 0)
   writeUint16(bytes, flagsOffset, (query.opcode << opcodeShift) | queryFlags)
   writeUint16(bytes, questionCountOffset, 1)
-  let at = writeUncompressedName(bytes, headerBytes, query.name)
+  // The last two arguments disable name compression.
+  let at = writeName(bytes, headerBytes, bytes.length, query.name, undefined, false)
   if (at < 0) throw new Error(`expected a name that fits on the wire, got ${query.name}`)
   writeUint16(bytes, at, query.type)
   writeUint16(bytes, at + 2, query.class)

@@ -30,9 +30,6 @@ export const pointerTag = 0xc000
 export const typeAndClassBytes = 4
 /** The type, class, TTL and data length, which follow the name of a record. */
 export const recordFieldsBytes = 10
-// The offsets of two of those fields from the end of the record's name. The type is at offset 0.
-export const recordTtlOffset = 4
-export const recordDataLengthOffset = 8
 
 /** An OPT record without options (RFC 6891 §6.1.2). */
 export const emptyOptBytes = 11

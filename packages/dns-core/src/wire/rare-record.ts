@@ -11,7 +11,7 @@ import { answerCountOffset, flagsOffset, headerBytes, qrFlag, recordFieldsBytes 
  * Maps each type to the dns-packet type with the same layout, such as CDS to DS and SMIMEA to TLSA (RFC 7344, RFC 8162,
  * RFC 4431).
  */
-const layoutByTypeName: { readonly [type: string]: RareLayout } = {
+const layouts: { readonly [type: string]: RareKind } = {
   CAA: 'CAA',
   CDNSKEY: 'DNSKEY',
   CDS: 'DS',
@@ -29,15 +29,15 @@ const layoutByTypeName: { readonly [type: string]: RareLayout } = {
 }
 
 /** The data layouts that are handled through dns-packet. */
-export type RareLayout = 'CAA' | 'DNSKEY' | 'DS' | 'NSEC' | 'NSEC3' | 'RP' | 'RRSIG' | 'SSHFP' | 'TLSA'
+export type RareKind = 'CAA' | 'DNSKEY' | 'DS' | 'NSEC' | 'NSEC3' | 'RP' | 'RRSIG' | 'SSHFP' | 'TLSA'
 
 /**
  * Record data in dns-packet's form. Names have no final dot. A record type within the data, as in the type list of
  * NSEC, is a string such as `UNKNOWN_65`.
  */
-export type RareRecordData = { readonly [K in RareLayout]: { readonly kind: K; readonly data: DataOf<K> } }[RareLayout]
+export type RareData = { readonly [K in RareKind]: { readonly kind: K; readonly data: DataOf<K> } }[RareKind]
 
-type DataOf<K extends RareLayout> = Extract<Answer, { readonly type: K }>['data']
+type DataOf<K extends RareKind> = Extract<Answer, { readonly type: K }>['data']
 
 /** The offset of the record's type in a message with a single record, whose owner is the 1-byte root name. */
 const typeOffset = headerBytes + 1
@@ -46,20 +46,20 @@ const dataOffset = typeOffset + recordFieldsBytes
 const maxDataBytes = 65_535
 
 /** Returns the layout of a type, or `undefined` if it is not handled here. */
-export function rareLayoutOf(type: number): RareLayout | undefined {
+export function rareKind(type: number): RareKind | undefined {
   const name = typeName(type)
-  return Object.hasOwn(layoutByTypeName, name) ? layoutByTypeName[name] : undefined
+  return Object.hasOwn(layouts, name) ? layouts[name] : undefined
 }
 
 /**
  * Encodes record data. Returns `undefined` if it cannot be encoded, is too long or does not survive a round trip. The
  * caller must have validated names and numbers, because the round trip compares only the encoded bytes.
  */
-export function encodeRareData({ kind, data }: RareRecordData): Uint8Array | undefined {
-  const bytes = encodeUnchecked(kind, data)
+export function encodeRareData({ kind, data }: RareData): Uint8Array | undefined {
+  const bytes = encodeOnce(kind, data)
   if (bytes === undefined) return undefined
-  const decoded = decodeUnchecked(kind, bytes)
-  const reencoded = decoded === undefined ? undefined : encodeUnchecked(kind, decoded)
+  const decoded = decodeOnce(kind, bytes)
+  const reencoded = decoded === undefined ? undefined : encodeOnce(kind, decoded)
   return reencoded !== undefined && equalBytes(bytes, reencoded) ? bytes : undefined
 }
 
@@ -67,15 +67,15 @@ export function encodeRareData({ kind, data }: RareRecordData): Uint8Array | und
  * Decodes record data. Returns `undefined` if it is malformed, or if dns-packet cannot represent it: names with
  * non-ASCII bytes or a dot inside a label, and fingerprints of an unknown length.
  */
-export function decodeRareData(kind: RareLayout, bytes: Uint8Array): RareRecordData | undefined {
-  const data = decodeUnchecked(kind, bytes)
+export function decodeRareData(kind: RareKind, bytes: Uint8Array): RareData | undefined {
+  const data = decodeOnce(kind, bytes)
   if (data === undefined) return undefined
-  const reencoded = encodeUnchecked(kind, data)
-  return reencoded !== undefined && equalBytes(bytes, reencoded) ? ({ kind, data } as RareRecordData) : undefined
+  const reencoded = encodeOnce(kind, data)
+  return reencoded !== undefined && equalBytes(bytes, reencoded) ? ({ kind, data } as RareData) : undefined
 }
 
 /** Encodes record data by encoding a response with that one record, and removing everything before the data. */
-function encodeUnchecked(kind: RareLayout, data: unknown): Uint8Array | undefined {
+function encodeOnce(kind: RareKind, data: unknown): Uint8Array | undefined {
   try {
     const message = encode({ type: 'response', answers: [{ type: kind, name: '.', data } as Answer] })
     const bytes = Uint8Array.from(message.subarray(dataOffset))
@@ -87,7 +87,7 @@ function encodeUnchecked(kind: RareLayout, data: unknown): Uint8Array | undefine
 }
 
 /** The record type number of each layout. */
-const typeNumberByLayout: { readonly [K in RareLayout]: number } = {
+const kindNumbers: { readonly [K in RareKind]: number } = {
   CAA: 257,
   DNSKEY: 48,
   DS: 43,
@@ -100,12 +100,12 @@ const typeNumberByLayout: { readonly [K in RareLayout]: number } = {
 }
 
 /** Decodes record data by wrapping it in a response with one answer of class IN, whose owner is the root. */
-function decodeUnchecked(kind: RareLayout, data: Uint8Array): unknown {
+function decodeOnce(kind: RareKind, data: Uint8Array): unknown {
   const message = Buffer.alloc(dataOffset + data.length)
   message.writeUInt16BE(qrFlag, flagsOffset)
   message.writeUInt16BE(1, answerCountOffset)
   // The record's fields are the type (2 bytes), class (2), TTL (4, left at zero) and data length (2).
-  message.writeUInt16BE(typeNumberByLayout[kind], typeOffset)
+  message.writeUInt16BE(kindNumbers[kind], typeOffset)
   message.writeUInt16BE(rrClass.IN, typeOffset + 2)
   message.writeUInt16BE(data.length, dataOffset - 2)
   message.set(data, dataOffset)

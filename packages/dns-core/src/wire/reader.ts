@@ -4,7 +4,7 @@
 import { maxLabelBytes, maxNameBytes } from './layout.ts'
 
 /** A decoded name, and the offset after it. */
-export interface DecodedName {
+export interface ReadName {
   readonly name: string
   readonly end: number
 }
@@ -17,7 +17,7 @@ const zeroCode = 48
 const backslashCode = 92
 
 /** For each byte, whether it is printed without an escape. */
-const needsNoEscape: readonly boolean[] = Array.from({ length: 256 }, (_, code) => {
+const plainBytes: readonly boolean[] = Array.from({ length: 256 }, (_, code) => {
   const special = '.();@"\\ '
   return code > 32 && code < 127 && !special.includes(String.fromCharCode(code))
 })
@@ -29,7 +29,7 @@ const charCodes: number[] = Array.from({ length: 1024 }, () => 0)
  * Reads a name at `start` as zone-file text, such as `example.org.`, or returns `undefined` if it is malformed. Unless
  * `allowsPointers` is set, a compression pointer counts as malformed.
  */
-export function readName(bytes: Uint8Array, start: number, allowsPointers = true): DecodedName | undefined {
+export function readName(bytes: Uint8Array, start: number, allowsPointers = true): ReadName | undefined {
   let at = start
   // Set at the first pointer, which is where the name ends in the message.
   let end = -1
@@ -66,7 +66,7 @@ function appendLabelText(bytes: Uint8Array, start: number, length: number, from:
   let textLength = from
   for (let i = start; i < start + length; i++) {
     const code = bytes[i] ?? 0
-    if (!needsNoEscape[code]) {
+    if (!plainBytes[code]) {
       // Write a backslash, followed by three decimal digits if the byte is not printable.
       charCodes[textLength++] = backslashCode
       if (code < 32 || code > 126) {
@@ -95,7 +95,7 @@ export function skipName(bytes: Uint8Array, start: number): number {
 }
 
 /** Reports whether the data of an OPT record consists of complete options (RFC 6891 §6.1.2). */
-export function hasCompleteEdnsOptions(bytes: Uint8Array, start: number, end: number): boolean {
+export function hasWholeOptions(bytes: Uint8Array, start: number, end: number): boolean {
   let at = start
   // Each option has a 2-byte code, a 2-byte length, and that many bytes of data.
   while (at + 4 <= end) at += 4 + readUint16(bytes, at + 2)

@@ -19,9 +19,7 @@ import {
   pointerTag,
   questionCountOffset,
   rcodeMask,
-  recordDataLengthOffset,
   recordFieldsBytes,
-  recordTtlOffset,
   tcFlag,
   typeAndClassBytes,
 } from './layout.ts'
@@ -32,15 +30,10 @@ export interface ScannedResponse extends Message {
   readonly encoded: EncodedRecords
 }
 
-/** The summary of the records scanned so far. Its `end` is the offset after the last of them. */
-type RecordSummary = { -readonly [K in keyof EncodedRecords]: EncodedRecords[K] }
-
 /** The EDNS UDP size that DNS Flag Day 2020 recommends. Larger responses go to the full decoder. */
 const maxMessageBytes = 1232
 /** The five 32-bit numbers that end a SOA record. */
 const soaNumberBytes = 20
-/** The size of a compression pointer: `pointerTag` (the two high bits) plus the offset of a name. */
-const pointerBytes = 2
 const emptyList: readonly never[] = []
 
 /**
@@ -63,9 +56,8 @@ export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
   const code = flags & rcodeMask
   const isPlainNxdomain = code === rcode.NXDOMAIN && readUint16(bytes, answerCountOffset) === 0
   if (code !== rcode.NOERROR && !isPlainNxdomain) return undefined
-  const encoded = scanAnswers(bytes, nameEnd + typeAndClassBytes, question.type)
+  const encoded = scanRecords(bytes, nameEnd + typeAndClassBytes, question.type)
   if (encoded === undefined) return undefined
-  if (!scanAuthority(bytes, encoded) || encoded.end > bytes.length) return undefined
   const message: { -readonly [K in keyof ScannedResponse]: ScannedResponse[K] } = {
     id: readUint16(bytes, 0),
     flags,
@@ -84,60 +76,55 @@ export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
 }
 
 /**
- * Scans the answer section. It must be a CNAME chain from the question's name, followed by addresses. Either part may
- * be empty. Returns `undefined` for anything else.
+ * Scans the answer and authority sections. They must be a CNAME chain from the question's name, possibly empty, that
+ * ends either in addresses or in one SOA record. Returns `undefined` for anything else.
  */
-function scanAnswers(bytes: Uint8Array, start: number, addressType: number): RecordSummary | undefined {
+function scanRecords(bytes: Uint8Array, start: number, addressType: number): EncodedRecords | undefined {
   const answerCount = readUint16(bytes, answerCountOffset)
   const addressBytes = addressType === rrType.A ? 4 : 16
   const aliases: Name[] = []
   let addressCount = 0
   // The minimum starts at the largest valid TTL (RFC 2181 §8).
   let leastTtlSeconds = 2 ** 31 - 1
+  // A compression pointer is a 16-bit number: `pointerTag` (the two high bits) plus the offset of a name.
   // Each record's owner name must be a pointer to the current name of the chain. At first that is the question's name,
   // which directly follows the header.
   let ownerPointer = pointerTag | headerBytes
-  let at = start
+  let end = start
   for (let i = 0; i < answerCount; i++) {
-    if (readUint16(bytes, at) !== ownerPointer) return undefined
-    const ownerEnd = at + pointerBytes
-    const type = readUint16(bytes, ownerEnd)
-    leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, ownerEnd + recordTtlOffset))
-    const dataLength = readUint16(bytes, ownerEnd + recordDataLengthOffset)
-    const dataStart = ownerEnd + recordFieldsBytes
-    const dataEnd = dataStart + dataLength
-    at = dataEnd
+    if (readUint16(bytes, end) !== ownerPointer) return undefined
+    const type = readUint16(bytes, end + 2)
+    // The 2-byte pointer is followed by the type (2 bytes), class (2), TTL (4) and data length (2).
+    const dataStart = end + 2 + recordFieldsBytes
+    const recordTtlSeconds = readUint32(bytes, dataStart - 6)
+    const dataLength = readUint16(bytes, dataStart - 2)
+    leastTtlSeconds = Math.min(leastTtlSeconds, recordTtlSeconds)
+    end = dataStart + dataLength
     if (type === addressType && dataLength === addressBytes) {
       addressCount++
       continue
     }
-    if (type !== rrType.CNAME || addressCount > 0 || scanName(bytes, dataStart) !== dataEnd) return undefined
+    if (type !== rrType.CNAME || addressCount > 0 || scanName(bytes, dataStart) !== end) return undefined
     const target = readName(bytes, dataStart)?.name
     if (target === undefined) return undefined
     aliases.push(target)
-    // The owners of later records must point to this CNAME's target. If the target is itself only a pointer, they must
-    // repeat that pointer.
-    ownerPointer = dataLength === pointerBytes ? readUint16(bytes, dataStart) : pointerTag | dataStart
+    // The owners of later records must point to this CNAME's target. If the target is itself only a pointer (2 bytes),
+    // they must repeat that pointer.
+    ownerPointer = dataLength === 2 ? readUint16(bytes, dataStart) : pointerTag | dataStart
   }
+  // The authority section must have one SOA record in a negative response, and none otherwise.
+  if (readUint16(bytes, authorityCountOffset) !== (addressCount === 0 ? 1 : 0)) return undefined
+  if (addressCount === 0) {
+    const ownerEnd = scanName(bytes, end)
+    if (ownerEnd < 0) return undefined
+    end = scanSoa(bytes, ownerEnd)
+    if (end < 0) return undefined
+    // The TTL follows the type and the class.
+    leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, ownerEnd + typeAndClassBytes))
+  }
+  if (end > bytes.length) return undefined
   // Plugins may later set `ttlSeconds` to override the TTLs, and `firstAddress` to rotate the addresses.
-  return { message: bytes, end: at, aliases, addressCount, leastTtlSeconds, ttlSeconds: undefined, firstAddress: 0 }
-}
-
-/**
- * Scans the authority section, and adds it to the summary of the answers. It must be empty if they have addresses, and
- * otherwise one SOA record. Returns false for anything else.
- */
-function scanAuthority(bytes: Uint8Array, summary: RecordSummary): boolean {
-  const authorityCount = readUint16(bytes, authorityCountOffset)
-  if (summary.addressCount > 0) return authorityCount === 0
-  if (authorityCount !== 1) return false
-  const ownerEnd = scanName(bytes, summary.end)
-  if (ownerEnd < 0) return false
-  const soaEnd = scanSoa(bytes, ownerEnd)
-  if (soaEnd < 0) return false
-  summary.end = soaEnd
-  summary.leastTtlSeconds = Math.min(summary.leastTtlSeconds, readUint32(bytes, ownerEnd + recordTtlOffset))
-  return true
+  return { message: bytes, end, aliases, addressCount, leastTtlSeconds, ttlSeconds: undefined, firstAddress: 0 }
 }
 
 /**
@@ -147,7 +134,7 @@ function scanAuthority(bytes: Uint8Array, summary: RecordSummary): boolean {
 function scanSoa(bytes: Uint8Array, ownerEnd: number): number {
   if (readUint16(bytes, ownerEnd) !== rrType.SOA) return -1
   const dataStart = ownerEnd + recordFieldsBytes
-  const dataLength = readUint16(bytes, ownerEnd + recordDataLengthOffset)
+  const dataLength = readUint16(bytes, dataStart - 2)
   const mnameEnd = scanName(bytes, dataStart)
   if (mnameEnd < 0) return -1
   const rnameEnd = scanName(bytes, mnameEnd)
@@ -173,7 +160,7 @@ function scanName(bytes: Uint8Array, start: number): number {
   if (tailLength === 0 || at - start + tailLength > maxNameBytes) return -1
   for (let label = start; label < at; label += (bytes[label] as number) + 1)
     nameLengths[label] = at - label + tailLength
-  return at + (size === 0 ? 1 : pointerBytes)
+  return at + (size === 0 ? 1 : 2)
 }
 
 /**

@@ -15,20 +15,20 @@ export interface WriteTarget {
   readonly bytes: Uint8Array
   readonly limit: number
   /** The offsets of the names written so far, to which later names may point. `undefined` disables compression. */
-  readonly nameOffsets: NameOffsets | undefined
+  readonly offsets: NameOffsets | undefined
 }
 
 /** Writes a record at `start` and returns the offset after it, or -1 if it does not fit. */
 export function writeRecord(target: WriteTarget, start: number, record: DnsRecord): number {
-  const { bytes, limit, nameOffsets } = target
-  const at = writeName(bytes, start, limit, record.name, nameOffsets, true)
+  const { bytes, limit, offsets } = target
+  const at = writeName(bytes, start, limit, record.name, offsets, true)
   // The owner name is followed by TYPE (2 bytes), CLASS (2), TTL (4) and RDLENGTH (2), and then by the data.
   if (at < 0 || at + recordFieldsBytes > limit) return -1
   writeUint16(bytes, at, record.type)
   writeUint16(bytes, at + 2, record.class)
   writeUint32(bytes, at + 4, record.ttlSeconds)
   const dataStart = at + recordFieldsBytes
-  const end = writeRecordData(target, dataStart, record.type, record.data)
+  const end = writeData(target, dataStart, record.type, record.data)
   if (end < 0) return -1
   // RDLENGTH is written last, because the length of the data depends on compression.
   writeUint16(bytes, at + 8, end - dataStart)
@@ -49,23 +49,23 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
   bytes[at + 3] = value & 0xff
 }
 
-function writeRecordData(target: WriteTarget, at: number, type: number, data: RecordData): number {
-  const { bytes, limit, nameOffsets } = target
+function writeData(target: WriteTarget, at: number, type: number, data: RecordData): number {
+  const { bytes, limit, offsets } = target
   switch (data.kind) {
     case 'address':
       return writeAddress(target, at, type, data.address)
     case 'name':
-      return writeName(bytes, at, limit, data.target, nameOffsets, type !== rrType.DNAME)
+      return writeName(bytes, at, limit, data.target, offsets, type !== rrType.DNAME)
     case 'srv':
       if (at + 6 > limit) return -1
       writeUint16(bytes, at, data.priority)
       writeUint16(bytes, at + 2, data.weight)
       writeUint16(bytes, at + 4, data.port)
-      return writeName(bytes, at + 6, limit, data.target, nameOffsets, false)
+      return writeName(bytes, at + 6, limit, data.target, offsets, false)
     case 'mx':
       if (at + 2 > limit) return -1
       writeUint16(bytes, at, data.preference)
-      return writeName(bytes, at + 2, limit, data.target, nameOffsets, true)
+      return writeName(bytes, at + 2, limit, data.target, offsets, true)
     case 'text':
       return data.strings.reduce((end, text) => writeString(target, end, text), at)
     case 'soa':
@@ -75,7 +75,7 @@ function writeRecordData(target: WriteTarget, at: number, type: number, data: Re
       writeUint16(bytes, at, data.order)
       writeUint16(bytes, at + 2, data.preference)
       const end = [data.flags, data.service, data.regexp].reduce((to, text) => writeString(target, to, text), at + 4)
-      return end < 0 ? -1 : writeName(bytes, end, limit, data.target, nameOffsets, false)
+      return end < 0 ? -1 : writeName(bytes, end, limit, data.target, offsets, false)
     }
     case 'opaque':
       return writeBytes(target, at, data.bytes)
@@ -90,10 +90,10 @@ function writeAddress({ bytes, limit }: WriteTarget, at: number, type: number, a
   return end
 }
 
-function writeSoa({ bytes, limit, nameOffsets }: WriteTarget, start: number, soa: SoaData): number {
-  let at = writeName(bytes, start, limit, soa.mname, nameOffsets, true)
+function writeSoa({ bytes, limit, offsets }: WriteTarget, start: number, soa: SoaData): number {
+  let at = writeName(bytes, start, limit, soa.mname, offsets, true)
   if (at < 0) return -1
-  at = writeName(bytes, at, limit, soa.rname, nameOffsets, true)
+  at = writeName(bytes, at, limit, soa.rname, offsets, true)
   // The two names are followed by five 32-bit numbers.
   if (at < 0 || at + 20 > limit) return -1
   const { serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds } = soa

@@ -2,8 +2,7 @@
 // sent uncompressed if it fits the client's size limit and, over UDP, would not be fragmented. Otherwise it is
 // compressed, and whole records are written in section order until the next would not fit.
 
-import { maxReplyBytesOf, type Query } from '../message/query.ts'
-import type { DnsRecord } from '../message/record.ts'
+import { type Query, replyLimit } from '../message/query.ts'
 import type { EncodedRecords, Reply } from '../message/reply.ts'
 import type { NameOffsets } from './compress.ts'
 import { writeName } from './compress.ts'
@@ -35,17 +34,17 @@ import { writeRecord, writeUint16 } from './write-record.ts'
  * For each IP family, the size above which a UDP reply is compressed even if it fits, to avoid fragmentation (CoreDNS
  * request.Scrub).
  */
-export const fragmentThresholdBytes = { 4: 1480, 6: 1220 } as const
+export const fragmentBytes = { 4: 1480, 6: 1220 } as const
 
 /** The buffer that all replies are encoded into. It exceeds the largest DNS message, which has 65535 bytes. */
 const scratch = new Uint8Array(65535 + 512)
 
 /** The length of an encoded message, and how many records of each section fit in it. */
-export interface WrittenMessage {
+export interface Written {
   readonly length: number
-  readonly answersWritten: number
-  readonly authoritiesWritten: number
-  readonly additionalsWritten: number
+  readonly answers: number
+  readonly authorities: number
+  readonly additionals: number
   readonly truncated: boolean
 }
 
@@ -65,7 +64,7 @@ export function borrowEncodedReply(
 ): Uint8Array {
   const { length } =
     form === 'compressed'
-      ? writeSections(query, withDecodedRecords(reply), maxReplyBytesOf(query), 'compressed')
+      ? writeSections(query, withDecodedRecords(reply), replyLimit(query), new Map())
       : writeReply(query, reply)
   return scratch.subarray(0, length)
 }
@@ -80,98 +79,90 @@ export function truncateReply(query: Query, reply: Reply): Reply {
   return {
     ...reply,
     truncated: true,
-    answer: reply.answer.slice(0, written.answersWritten),
-    authority: reply.authority.slice(0, written.authoritiesWritten),
-    additional: reply.additional.slice(0, written.additionalsWritten),
+    answer: reply.answer.slice(0, written.answers),
+    authority: reply.authority.slice(0, written.authorities),
+    additional: reply.additional.slice(0, written.additionals),
   }
 }
 
 /** Writes a reply into `scratch`, and compresses or truncates it only if its size requires that. */
-function writeReply(query: Query, reply: Reply): WrittenMessage {
+function writeReply(query: Query, reply: Reply): Written {
   // A plugin such as `bufsize` can override the UDP size. Every client accepts 512 bytes (RFC 1035 §2.3.4).
   const limit =
-    reply.udpSize !== undefined && query.transport === 'udp' ? Math.max(512, reply.udpSize) : maxReplyBytesOf(query)
+    reply.udpSize !== undefined && query.transport === 'udp' ? Math.max(512, reply.udpSize) : replyLimit(query)
   // `encoded` holds records that are relayed from an upstream as bytes. They are decoded only if they do not fit.
   if (reply.encoded !== undefined) {
-    return writeRelayedReply(query, reply, reply.encoded, limit) ?? writeReply(query, withDecodedRecords(reply))
+    return writeEncoded(query, reply, reply.encoded, limit) ?? writeReply(query, withDecodedRecords(reply))
   }
-  const uncompressed = writeSections(query, reply, scratch.length, 'uncompressed')
+  const uncompressed = writeSections(query, reply, scratch.length, undefined)
   const family = query.client.address.includes(':') ? 6 : 4
   const fits = !uncompressed.truncated && uncompressed.length <= limit
-  const wouldFragment = query.transport === 'udp' && uncompressed.length > fragmentThresholdBytes[family]
+  const wouldFragment = query.transport === 'udp' && uncompressed.length > fragmentBytes[family]
   if (fits && !wouldFragment) return uncompressed
-  return writeSections(query, reply, limit, 'compressed')
+  return writeSections(query, reply, limit, new Map())
 }
 
 /**
  * Writes a reply whose records are in wire format, keeping the upstream's question and compression. Returns `undefined`
  * if it would need truncation.
  */
-function writeRelayedReply(
-  query: Query,
-  reply: Reply,
-  encoded: EncodedRecords,
-  limit: number,
-): WrittenMessage | undefined {
+function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit: number): Written | undefined {
   const opt = negotiateOpt(query, reply)
   const length = encoded.end + optLength(opt)
   if (length > limit) return undefined
   // Encoded records are a CNAME chain that ends either in addresses or, in a negative response, in one SOA record.
   // `aliases` has one entry for each CNAME.
-  const answersWritten = encoded.aliases.length + encoded.addressCount
-  const authoritiesWritten = encoded.addressCount === 0 ? 1 : 0
+  const answers = encoded.aliases.length + encoded.addressCount
+  const authorities = encoded.addressCount === 0 ? 1 : 0
   writeEncodedRecords(scratch, encoded)
   if (opt !== undefined) writeOpt(scratch, encoded.end, opt)
-  writeHeader(query, reply, reply.truncated, [answersWritten, authoritiesWritten, opt === undefined ? 0 : 1])
-  return { length, answersWritten, authoritiesWritten, additionalsWritten: 0, truncated: false }
+  writeHeader(query, reply, reply.truncated, [answers, authorities, opt === undefined ? 0 : 1])
+  return { length, answers, authorities, additionals: 0, truncated: false }
 }
 
-/** Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. */
-function writeSections(
-  query: Query,
-  reply: Reply,
-  limit: number,
-  names: 'compressed' | 'uncompressed',
-): WrittenMessage {
-  // For compression, the offsets of the names written so far are collected, so that later names can point to them.
-  const nameOffsets: NameOffsets | undefined = names === 'compressed' ? new Map() : undefined
+/**
+ * Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. To compress
+ * names, pass an empty map as `offsets`, in which the positions of the written names are then collected.
+ */
+function writeSections(query: Query, reply: Reply, limit: number, offsets: NameOffsets | undefined): Written {
   const opt = negotiateOpt(query, reply)
   const budget = limit - optLength(opt)
   let at = headerBytes
   if (reply.hasQuestion !== false) {
     // The last argument allows compression. `writeName` and `writeRecord` return a negative offset on failure.
-    at = writeName(scratch, headerBytes, scratch.length, query.name, nameOffsets, true)
+    at = writeName(scratch, headerBytes, scratch.length, query.name, offsets, true)
     if (at < 0) throw new Error(`a question that came from the wire must fit: ${query.name}`)
     writeUint16(scratch, at, query.type)
     writeUint16(scratch, at + 2, query.class)
     at += typeAndClassBytes
   }
-  const target = { bytes: scratch, limit: budget, nameOffsets }
-  const totalRecords = reply.answer.length + reply.authority.length + reply.additional.length
-  const hasRoomForRecords = at < budget
-  let recordsWritten = 0
-  while (hasRoomForRecords && recordsWritten < totalRecords) {
-    const end = writeRecord(target, at, recordAt(reply, recordsWritten))
-    if (end < 0) break
-    at = end
-    recordsWritten++
+  const target = { bytes: scratch, limit: budget, offsets }
+  const counts = [0, 0, 0]
+  let isFull = at >= budget
+  for (let section = 0; section < 3; section++) {
+    for (const record of recordsOfSection(reply, section)) {
+      if (isFull) break
+      const end = writeRecord(target, at, record)
+      if (end < 0) isFull = true
+      else {
+        at = end
+        counts[section] = (counts[section] ?? 0) + 1
+      }
+    }
   }
-  const answersWritten = Math.min(recordsWritten, reply.answer.length)
-  const authoritiesWritten = Math.min(recordsWritten - answersWritten, reply.authority.length)
-  const additionalsWritten = recordsWritten - answersWritten - authoritiesWritten
-  const hasDroppedRecords = recordsWritten < totalRecords
+  const [answers = 0, authorities = 0, additionals = 0] = counts
+  const totalRecords = reply.answer.length + reply.authority.length + reply.additional.length
+  const hasDroppedRecords = answers + authorities + additionals < totalRecords
   if (opt !== undefined) at = writeOpt(scratch, at, opt)
-  const additionalCount = additionalsWritten + (opt === undefined ? 0 : 1)
-  writeHeader(query, reply, reply.truncated || hasDroppedRecords, [answersWritten, authoritiesWritten, additionalCount])
-  return { length: at, answersWritten, authoritiesWritten, additionalsWritten, truncated: hasDroppedRecords }
+  const additionalCount = additionals + (opt === undefined ? 0 : 1)
+  writeHeader(query, reply, reply.truncated || hasDroppedRecords, [answers, authorities, additionalCount])
+  return { length: at, answers, authorities, additionals, truncated: hasDroppedRecords }
 }
 
-/** Returns the record at `index`, counting through the answer, authority and additional sections. It must exist. */
-function recordAt({ answer, authority, additional }: Reply, index: number): DnsRecord {
-  if (index < answer.length) return answer[index] as DnsRecord
-  const indexAfterAnswer = index - answer.length
-  if (indexAfterAnswer < authority.length) return authority[indexAfterAnswer] as DnsRecord
-  return additional[indexAfterAnswer - authority.length] as DnsRecord
+/** Returns the answer (0), authority (1) or additional (2) section. */
+function recordsOfSection(reply: Reply, section: number): Reply['answer'] {
+  if (section === 0) return reply.answer
+  return section === 1 ? reply.authority : reply.additional
 }
 
 /** Writes the header into `scratch`. `counts` are the numbers of answer, authority and additional records. */

@@ -1,15 +1,14 @@
-// Parses and prints the zone-file text of SVCB and HTTPS records, for parse-record-data.ts and print-record.ts
-// (RFC 9460 §2, and RFC 9461 for `dohpath`). The text is `PRIORITY TARGET [KEY=VALUE...]`, such as
-// `1 . alpn="h2,h3" port=443`.
+// Parses and prints the zone-file text of SVCB and HTTPS records, for parse-record.ts and print-record.ts (RFC 9460 §2,
+// and RFC 9461 for `dohpath`). The text is `PRIORITY TARGET [KEY=VALUE...]`, such as `1 . alpn="h2,h3" port=443`.
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseGoIp } from '../kube/go-ip.ts'
 import type { Name } from '../message/name.ts'
 import { readIpv4, readIpv6, writeIpv4, writeIpv6 } from '../wire/address-bytes.ts'
 import { Buffer } from '../wire/buffer.ts'
-import { writeUncompressedName } from '../wire/compress.ts'
+import { writeName } from '../wire/compress.ts'
 import { readName, readUint16 } from '../wire/reader.ts'
-import { escapeText, unescapeText } from './zone-escapes.ts'
+import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /** The parameter names, indexed by key number. Other keys are written as `keyNNNNN`. */
 const parameterNames = [
@@ -28,7 +27,7 @@ const parameterNames = [
  * Converts the tokens after the record type to record data in wire format. Returns `undefined` if they are invalid.
  * `toAbsolute` resolves the target name against the zone's origin.
  */
-export function parseSvcbText(
+export function parseBindingText(
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
@@ -44,11 +43,11 @@ export function parseSvcbText(
     if (bytes === undefined || parameters.has(key)) return undefined
     parameters.set(key, bytes)
   }
-  // The buffer has room for the 2-byte priority and the longest target name.
+  // The buffer has room for the 2-byte priority and the longest target name, which is written uncompressed.
   const priorityAndTarget = new Uint8Array(258)
   priorityAndTarget[0] = Number(priority) >> 8
   priorityAndTarget[1] = Number(priority) & 255
-  const end = writeUncompressedName(priorityAndTarget, 2, target)
+  const end = writeName(priorityAndTarget, 2, priorityAndTarget.length, target, undefined, false)
   // The wire format requires parameters in ascending order of their keys.
   const sortedParameters = [...parameters].sort(([a], [b]) => a - b)
   return Uint8Array.from([
@@ -127,7 +126,7 @@ function encodeAddresses(items: readonly string[], size: 4 | 16): Uint8Array | u
  * Formats record data as text. Returns `undefined` if the target name is invalid or a parameter is cut short. The
  * values of the parameters are not validated.
  */
-export function printSvcbText(bytes: Uint8Array): string | undefined {
+export function printBindingText(bytes: Uint8Array): string | undefined {
   // The target follows the 2-byte priority, and has at least one byte.
   const target = bytes.length < 3 ? undefined : readName(bytes, 2)
   if (target === undefined) return undefined

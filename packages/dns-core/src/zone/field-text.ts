@@ -1,13 +1,13 @@
-// Parses and prints the zone-file text of record types whose data is a simple sequence of fields, for
-// parse-record-data.ts and print-record.ts. The `layouts` table describes each type (RFC 1183, 2163, 2230, 4398, 4701,
-// 5155, 6742, 7043, 7553, 7929).
+// Parses and prints the zone-file text of record types whose data is a simple sequence of fields, for parse-record.ts
+// and print-record.ts. The `layouts` table describes each type (RFC 1183, 2163, 2230, 4398, 4701, 5155, 6742, 7043,
+// 7553, 7929).
 
 import type { Name } from '../message/name.ts'
 import { rrType, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
-import { writeUncompressedName } from '../wire/compress.ts'
+import { writeName } from '../wire/compress.ts'
 import { readName } from '../wire/reader.ts'
-import { escapeText, unescapeText } from './zone-escapes.ts'
+import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /**
  * The kind of a field:
@@ -16,9 +16,9 @@ import { escapeText, unescapeText } from './zone-escapes.ts'
  *   `text` is one token.
  * - `salt` is a length byte followed by that many bytes. In a zone file it is hex, or `-` if it is empty.
  */
-type RdataFieldKind = 'u8' | 'u16' | 'name' | 'base64' | 'text' | 'salt'
+type Field = 'u8' | 'u16' | 'name' | 'base64' | 'text' | 'salt'
 
-const layouts: { readonly [type: string]: readonly RdataFieldKind[] } = {
+const layouts: { readonly [type: string]: readonly Field[] } = {
   AFSDB: ['u16', 'name'],
   CERT: ['u16', 'u16', 'u8', 'base64'],
   DHCID: ['base64'],
@@ -37,7 +37,7 @@ const layouts: { readonly [type: string]: readonly RdataFieldKind[] } = {
 }
 
 /** `layouts`, keyed by type number. Every name in it is a known type, so the fallback only satisfies the compiler. */
-const layoutsByType: ReadonlyMap<number, readonly RdataFieldKind[]> = new Map(
+const layoutsByType: ReadonlyMap<number, readonly Field[]> = new Map(
   Object.entries(layouts).map(([name, fields]) => [typeNumber(name) ?? rrType.OPT, fields]),
 )
 
@@ -47,7 +47,7 @@ const layoutsByType: ReadonlyMap<number, readonly RdataFieldKind[]> = new Map(
  *
  * @param toAbsolute - resolves a possibly relative domain name against the zone's origin
  */
-export function parseFieldSequenceText(
+export function parseFieldText(
   type: number,
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
@@ -66,7 +66,7 @@ export function parseFieldSequenceText(
 }
 
 function encodeField(
-  field: RdataFieldKind,
+  field: Field,
   token: string | undefined,
   toAbsolute: (text: string) => Name | undefined,
 ): Iterable<number> | undefined {
@@ -83,8 +83,8 @@ function encodeField(
       const name = toAbsolute(token)
       if (name === undefined) return undefined
       const bytes = new Uint8Array(256)
-      const end = writeUncompressedName(bytes, 0, name)
-      return bytes.subarray(0, end)
+      // `writeName` returns the end offset. Its last two arguments disable name compression.
+      return bytes.subarray(0, writeName(bytes, 0, bytes.length, name, undefined, false))
     }
     case 'base64':
       return token.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(token) ? Buffer.from(token, 'base64') : undefined
@@ -102,7 +102,7 @@ function encodeField(
  * Formats record data as text. Returns `undefined` if the type is not in the table or the data does not match its
  * layout.
  */
-export function printFieldSequenceText(type: number, bytes: Uint8Array): string | undefined {
+export function printFieldText(type: number, bytes: Uint8Array): string | undefined {
   const fields = layoutsByType.get(type)
   if (fields === undefined) return undefined
   const tokens: string[] = []
@@ -116,7 +116,7 @@ export function printFieldSequenceText(type: number, bytes: Uint8Array): string 
   return at === bytes.length ? tokens.join(' ') : undefined
 }
 
-function decodeField(field: RdataFieldKind, bytes: Uint8Array, at: number): { text: string; end: number } | undefined {
+function decodeField(field: Field, bytes: Uint8Array, at: number): { text: string; end: number } | undefined {
   const rest = Buffer.from(bytes.subarray(at))
   switch (field) {
     case 'u8':

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { expandGenerateDirective } from './generate.ts'
+import { generateLines } from './generate.ts'
 
 describe('$GENERATE', () => {
   it.each([
@@ -10,7 +10,7 @@ describe('$GENERATE', () => {
     ['escaped dollar signs', '1-1', 'a$$b\\$c', ['a$b$c']],
     ['backslashes, which are dropped with the next character', '1-1', 'a\\bc\\\\d', ['ac\\d']],
   ])('expands %s', (_name, range, template, lines) => {
-    expect(expandGenerateDirective(range, template)).toEqual({ lines })
+    expect(generateLines(range, template)).toEqual({ lines })
   })
 
   it.each([
@@ -26,6 +26,6 @@ describe('$GENERATE', () => {
     ['1-2', '${0,999}', 'bad width in $GENERATE'],
     ['1-2', '${0,1,d,1}', 'bad modifier in $GENERATE'],
   ])('rejects the range %s with the template %s', (range, template, error) => {
-    expect(expandGenerateDirective(range, template)).toMatchObject({ error })
+    expect(generateLines(range, template)).toMatchObject({ error })
   })
 })

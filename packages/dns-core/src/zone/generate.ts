@@ -14,7 +14,7 @@ const maxNumber = 2n ** 63n - 1n
  * Fills in the template for each number of `START-STOP[/STEP]`. `$` is the number, and `${OFFSET,WIDTH,BASE}` offsets
  * and formats it.
  */
-export function expandGenerateDirective(range: string, template: string): GeneratedLines {
+export function generateLines(range: string, template: string): GeneratedLines {
   const [span = '', stepText = '1'] = range.split('/')
   const fail = (error: string): GeneratedLines => ({ error: `bad ${error} in $GENERATE range`, token: range })
   if (!/^[0-9]+$/.test(stepText) || Number(stepText) === 0) return fail('step')
@@ -39,7 +39,7 @@ export function expandGenerateDirective(range: string, template: string): Genera
  * Estimates how many lines the `$GENERATE` directives of a zone file produce, so that the caller can reject a huge zone
  * before expanding it. It counts the steps of each range, which is about one less than its lines.
  */
-export function estimateGeneratedLines(text: string): number {
+export function countGenerated(text: string): number {
   let count = 0
   for (const [, start, stop, step = '1'] of text.matchAll(/^[ \t]*\$GENERATE[\s("]+(\d+)-(\d+)(?:\/(\d+))?/gm)) {
     const steps = Math.abs(Number(stop) - Number(start)) / Number(step)
@@ -61,7 +61,7 @@ function fillTemplate(template: string, value: bigint): string | { readonly erro
       if (whole.startsWith('\\')) return ''
       if (whole === '$$') return '$'
       if (modifier === undefined) return String(value)
-      const filled = formatWithModifier(modifier, Number(value))
+      const filled = fillModifier(modifier, Number(value))
       if (typeof filled === 'string') return filled
       failure = { error: `bad ${filled.error} in $GENERATE`, token: whole }
       return ''
@@ -76,7 +76,7 @@ const radixByBase: ReadonlyMap<string, number> = new Map(Object.entries({ d: 10,
  * Formats a number according to `OFFSET[,WIDTH[,BASE]]`: adds OFFSET, writes the sum in BASE, and pads it with zeros to
  * WIDTH. For example, `1,3,x` turns 9 into `00a`. The sum must be a non-negative signed 32-bit integer.
  */
-function formatWithModifier(modifier: string, value: number): string | { readonly error: string } {
+function fillModifier(modifier: string, value: number): string | { readonly error: string } {
   const [offset = '', width = '0', base = 'd', extraPart] = modifier.split(',')
   if (extraPart !== undefined) return { error: 'modifier' }
   const radix = radixByBase.get(base)

@@ -1,4 +1,4 @@
-// Parses and prints the zone-file text of LOC records (RFC 1876), for parse-record-data.ts and print-record.ts.
+// Parses and prints the zone-file text of LOC records (RFC 1876), for parse-record.ts and print-record.ts.
 //
 // The text is `LATITUDE LONGITUDE ALTITUDE [SIZE [HORIZONTAL_PRECISION [VERTICAL_PRECISION]]]`, such as
 // `52 22 23.000 N 4 53 32.000 E -2m 1m`. The data has 16 bytes: the version (0), one byte each for the size and the two
@@ -68,14 +68,14 @@ function readAngle(
 }
 
 /** Converts a length in meters, such as `-2.5m` or `10`, to centimeters. Returns `undefined` if it is invalid. */
-function parseCentimeters(text: string): number | undefined {
+function centimeters(text: string): number | undefined {
   if (!/^-?[0-9]+(?:\.[0-9]{1,2})?m?$/.test(text)) return undefined
   const value = Math.round(Number(text.replace(/m$/, '')) * 100)
   return Math.abs(value) <= maxCentimeters ? value : undefined
 }
 
 function encodeAltitude(text: string): number | undefined {
-  const altitudeCm = parseCentimeters(text)
+  const altitudeCm = centimeters(text)
   if (altitudeCm === undefined) return undefined
   const encoded = altitudeCm + altitudeBaseCm
   return encoded < 0 || encoded >= 2 ** 32 ? undefined : encoded
@@ -86,7 +86,7 @@ function encodeAltitude(text: string): number | undefined {
  * to 2 × 10² cm, or 0x22.
  */
 function encodeSize(text: string): number | undefined {
-  const sizeCm = parseCentimeters(text)
+  const sizeCm = centimeters(text)
   if (sizeCm === undefined || sizeCm < 0) return undefined
   let [digit, power] = [sizeCm, 0]
   for (; digit >= 10; power++) digit = Math.floor(digit / 10)

@@ -2,11 +2,11 @@
 
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { className, rrType, typeName } from '../message/record-types.ts'
-import { printSvcbText } from './binding-text.ts'
-import { printFieldSequenceText } from './field-text.ts'
+import { printBindingText } from './binding-text.ts'
+import { printFieldText } from './field-text.ts'
 import { printLocationText } from './location-text.ts'
-import { printRareRecordText } from './rare-text.ts'
-import { escapeText } from './zone-escapes.ts'
+import { printRareText } from './rare-text.ts'
+import { escapeText } from './split-zone-text.ts'
 
 /** Prints a record as a line of a zone file, such as `tea.shop.svc.cluster.local. 5 IN A 10.96.4.4`. */
 export function printRecord(record: DnsRecord, separator = ' '): string {
@@ -52,13 +52,13 @@ function printOpaqueData(type: number, bytes: Uint8Array): string | undefined {
   switch (type) {
     case rrType.SVCB:
     case rrType.HTTPS:
-      return printSvcbText(bytes)
+      return printBindingText(bytes)
     case rrType.LOC:
       return printLocationText(bytes)
     default:
-      // The first function handles types whose data is a simple sequence of fields. The second handles others, such as
-      // the DNSSEC types, TLSA and CAA.
-      return printFieldSequenceText(type, bytes) ?? printRareRecordText(type, bytes)
+      // `printFieldText` handles types whose data is a simple sequence of fields. `printRareText` handles others, such
+      // as the DNSSEC types, TLSA and CAA.
+      return printFieldText(type, bytes) ?? printRareText(type, bytes)
   }
 }
 

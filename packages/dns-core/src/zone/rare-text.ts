@@ -6,35 +6,28 @@
 import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
-import {
-  decodeRareData,
-  encodeRareData,
-  type RareLayout,
-  type RareRecordData,
-  rareLayoutOf,
-} from '../wire/rare-record.ts'
-import { parseBase32, parseBase64, parseHex, parseTime, printBase32, printHex, printTime } from './binary-field-text.ts'
-import { escapeText, unescapeText } from './zone-escapes.ts'
+import { decodeRareData, encodeRareData, type RareData, type RareKind, rareKind } from '../wire/rare-record.ts'
+import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /**
  * Converts the tokens after the record type to record data. Returns `undefined` if they are invalid or the type is
  * unknown.
  */
-export function parseRareRecordText(
+export function parseRareText(
   type: number,
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
-  const kind = rareLayoutOf(type)
+  const kind = rareKind(type)
   const data = kind === undefined ? undefined : parsers[kind]({ tokens, toAbsolute })
   return data === undefined ? undefined : encodeRareData(data)
 }
 
 /** Formats record data as text. Returns `undefined` if the type is unknown or the data cannot be decoded. */
-export function printRareRecordText(type: number, bytes: Uint8Array): string | undefined {
-  const kind = rareLayoutOf(type)
+export function printRareText(type: number, bytes: Uint8Array): string | undefined {
+  const kind = rareKind(type)
   const data = kind === undefined ? undefined : decodeRareData(kind, bytes)
-  return data === undefined ? undefined : printRareData(data)
+  return data === undefined ? undefined : printRare(data)
 }
 
 /** The input of a parser: the data tokens, and a function that resolves relative names. */
@@ -43,12 +36,8 @@ interface RareInput {
   toAbsolute(text: string): Name | undefined
 }
 
-/**
- * The parser of each type, below the fields that it reads and an example. It returns `undefined` if a field is invalid.
- * The list that is passed to `parseNumbers` has the width in bits of each numeric field.
- */
-const parsers: { readonly [K in RareLayout]: (input: RareInput) => RareRecordData | undefined } = {
-  // FLAGS TAG VALUE: `0 issue "ca.example.net"`
+/** The parser of each type. It reads the fields in zone-file order, and returns `undefined` if one is invalid. */
+const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | undefined } = {
   CAA({ tokens }) {
     const [flags] = parseNumbers(tokens, [8]) ?? []
     const [, tag = '', value] = tokens
@@ -58,14 +47,12 @@ const parsers: { readonly [K in RareLayout]: (input: RareInput) => RareRecordDat
     // Any tag is valid, but dns-packet's type lists only a few.
     return { kind: 'CAA', data: { flags, tag: tag as 'issue', value: text } }
   },
-  // KEY_TAG ALGORITHM DIGEST_TYPE HEX_DIGEST: `60485 5 1 2BB183AF…`
   DS({ tokens }) {
     const [keyTag, algorithm, digestType] = parseNumbers(tokens, [16, 8, 8]) ?? []
     const digest = parseHex(tokens.slice(3))
     if (keyTag === undefined || algorithm === undefined || digestType === undefined || digest === undefined) return
     return { kind: 'DS', data: { keyTag, algorithm, digestType, digest } }
   },
-  // FLAGS PROTOCOL ALGORITHM BASE64_KEY: `256 3 5 AQPSKmyn…`
   DNSKEY({ tokens }) {
     const [flags, protocol, algorithm] = parseNumbers(tokens, [16, 8, 8]) ?? []
     const key = parseBase64(tokens.slice(3))
@@ -73,15 +60,13 @@ const parsers: { readonly [K in RareLayout]: (input: RareInput) => RareRecordDat
     if (flags === undefined || protocol !== 3 || algorithm === undefined || key === undefined) return
     return { kind: 'DNSKEY', data: { flags, algorithm, key } }
   },
-  // NEXT_NAME TYPES...: `host.example.org. A MX RRSIG NSEC`
   NSEC({ tokens, toAbsolute }) {
-    const nextDomain = rejectEscapedName(toAbsolute(tokens[0] ?? ''))
+    const nextDomain = plainName(toAbsolute(tokens[0] ?? ''))
     const rrtypes = parseTypes(tokens.slice(1))
     return nextDomain === undefined || rrtypes === undefined
       ? undefined
       : { kind: 'NSEC', data: { nextDomain, rrtypes } }
   },
-  // ALGORITHM FLAGS ITERATIONS HEX_SALT BASE32_NEXT_NAME TYPES...: `1 1 12 AABBCCDD 2T7B4G4V… A RRSIG`
   NSEC3({ tokens }) {
     const [algorithm, flags, iterations] = parseNumbers(tokens, [8, 8, 16]) ?? []
     // `-` stands for an empty salt (RFC 5155 §3.3).
@@ -92,21 +77,18 @@ const parsers: { readonly [K in RareLayout]: (input: RareInput) => RareRecordDat
     if (salt === undefined || salt.length > 255 || nextDomain === undefined || rrtypes === undefined) return
     return { kind: 'NSEC3', data: { algorithm, flags, iterations, salt, nextDomain, rrtypes } }
   },
-  // MAILBOX TXT_NAME: `admin.example.org. contact.example.org.`
   RP({ tokens, toAbsolute }) {
-    const [mbox, txt] = [toAbsolute(tokens[0] ?? ''), rejectEscapedName(toAbsolute(tokens[1] ?? ''))]
+    const [mbox, txt] = [toAbsolute(tokens[0] ?? ''), plainName(toAbsolute(tokens[1] ?? ''))]
     // dns-packet supports an escaped dot in the mailbox, but no other escapes.
     if (mbox === undefined || /\\[^.]/.test(mbox) || txt === undefined || tokens.length !== 2) return
     return { kind: 'RP', data: { mbox, txt } }
   },
-  // TYPE_COVERED ALGORITHM LABELS ORIGINAL_TTL EXPIRATION INCEPTION KEY_TAG SIGNER BASE64_SIGNATURE:
-  // `A 5 3 86400 20300322173103 20300220173103 2642 example.org. oJB1W6WN…`
   RRSIG({ tokens, toAbsolute }) {
     const covered = typeNumber(tokens[0] ?? '')
     const [algorithm, labels, originalTTL] = parseNumbers(tokens.slice(1), [8, 8, 32]) ?? []
     const [expiration, inception] = [parseTime(tokens[4] ?? ''), parseTime(tokens[5] ?? '')]
     const [keyTag] = parseNumbers(tokens.slice(6), [16]) ?? []
-    const signersName = rejectEscapedName(toAbsolute(tokens[7] ?? ''))
+    const signersName = plainName(toAbsolute(tokens[7] ?? ''))
     const signature = parseBase64(tokens.slice(8))
     if (covered === undefined || algorithm === undefined || labels === undefined || originalTTL === undefined) return
     if (expiration === undefined || inception === undefined || keyTag === undefined) return
@@ -115,14 +97,12 @@ const parsers: { readonly [K in RareLayout]: (input: RareInput) => RareRecordDat
     // dns-packet accepts any record type by its number, in the form `UNKNOWN_N`.
     return { kind: 'RRSIG', data: { typeCovered: `UNKNOWN_${covered}`, ...numbers, signersName, signature } }
   },
-  // ALGORITHM HASH_TYPE HEX_FINGERPRINT: `4 2 A87F1B68…`
   SSHFP({ tokens }) {
     const [algorithm, hash] = parseNumbers(tokens, [8, 8]) ?? []
     const fingerprint = parseHex(tokens.slice(2))
     if (algorithm === undefined || hash === undefined || fingerprint === undefined) return
     return { kind: 'SSHFP', data: { algorithm, hash, fingerprint: fingerprint.toString('hex') } }
   },
-  // USAGE SELECTOR MATCHING_TYPE HEX_CERTIFICATE: `3 1 1 D2ABDE24…`
   TLSA({ tokens }) {
     const [usage, selector, matchingType] = parseNumbers(tokens, [8, 8, 8]) ?? []
     const certificate = parseHex(tokens.slice(3))
@@ -131,7 +111,7 @@ const parsers: { readonly [K in RareLayout]: (input: RareInput) => RareRecordDat
   },
 }
 
-function printRareData({ kind, data }: RareRecordData): string {
+function printRare({ kind, data }: RareData): string {
   switch (kind) {
     case 'CAA':
       return `${data.flags ?? 0} ${data.tag} ${printQuoted(data.value)}`
@@ -177,6 +157,48 @@ function parseNumbers(tokens: readonly string[], bitWidths: readonly number[]): 
   return values
 }
 
+function parseHex(tokens: readonly string[]): Buffer | undefined {
+  const text = tokens.join('')
+  return /^(?:[0-9a-fA-F]{2})+$/.test(text) ? Buffer.from(text, 'hex') : undefined
+}
+
+function printHex(bytes: Buffer): string {
+  return bytes.toString('hex').toUpperCase()
+}
+
+function parseBase64(tokens: readonly string[]): Buffer | undefined {
+  const text = tokens.join('')
+  return text.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(text) ? Buffer.from(text, 'base64') : undefined
+}
+
+/** The base32hex alphabet (RFC 4648 §7), used without padding. */
+const base32Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUV'
+
+// In `parseBase32` and `printBase32`, the lowest `bits` bits of `value` have been read but not yet written.
+function parseBase32(text: string): Buffer | undefined {
+  if (!/^[0-9A-Va-v]{2,400}$/.test(text)) return undefined
+  let [bits, value] = [0, 0]
+  const bytes: number[] = []
+  for (const digit of text.toUpperCase()) {
+    value = ((value << 5) | base32Digits.indexOf(digit)) & 0xfff
+    bits += 5
+    if (bits < 8) continue
+    bits -= 8
+    bytes.push((value >> bits) & 255)
+  }
+  return Buffer.from(bytes)
+}
+
+function printBase32(bytes: Buffer): string {
+  let [bits, value, text] = [0, 0, '']
+  for (const byte of bytes) {
+    value = ((value << 8) | byte) & 0xffff
+    bits += 8
+    for (; bits >= 5; bits -= 5) text += base32Digits[(value >> (bits - 5)) & 31]
+  }
+  return bits === 0 ? text : text + (base32Digits[(value << (5 - bits)) & 31] ?? '')
+}
+
 /** Converts type names to the form `UNKNOWN_N`, in which dns-packet accepts any type by its number. */
 function parseTypes(tokens: readonly string[]): string[] | undefined {
   const numbers = tokens.map(typeNumber)
@@ -188,13 +210,28 @@ function printType(name: string): string {
 }
 
 /** Rejects a name with escapes, because dns-packet would write them literally. */
-function rejectEscapedName(name: Name | undefined): Name | undefined {
+function plainName(name: Name | undefined): Name | undefined {
   return name?.includes('\\') ? undefined : name
 }
 
 /** Appends the final dot, which dns-packet omits from decoded names. */
 function printName(name: string): Name {
   return name === '.' ? name : `${name}.`
+}
+
+/** Parses `YYYYMMDDHHMMSS` or seconds since the epoch (RFC 4034 §3.2). */
+function parseTime(text: string): number | undefined {
+  if (/^[0-9]{1,10}$/.test(text)) return Number(text) < 2 ** 32 ? Number(text) : undefined
+  if (!/^[0-9]{14}$/.test(text)) return undefined
+  const iso = text.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/, '$1-$2-$3T$4:$5:$6Z')
+  const seconds = Date.parse(iso) / 1000
+  if (!Number.isInteger(seconds)) return undefined
+  // Times beyond 32 bits wrap around (RFC 1982).
+  return seconds >>> 0
+}
+
+function printTime(seconds: number): string {
+  return new Date(seconds * 1000).toISOString().replace(/[-:T]|\.\d+Z$/g, '')
 }
 
 function printQuoted(text: string): string {

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { parseRecord } from './parse-record.ts'
 import { printRecord } from './print-record.ts'
-import { decodeZoneText } from './zone-escapes.ts'
+import { decodeZoneText } from './split-zone-text.ts'
 import { readZoneRecords } from './zone-records.ts'
 
 const read = (text) =>

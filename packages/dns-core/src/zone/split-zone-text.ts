@@ -1,5 +1,6 @@
 // The zone-file lexer. It splits text into logical lines of tokens for the record parsers, and handles quotes,
-// comments, and parentheses that span lines (RFC 1035 §5.1). A backslash escapes the next character.
+// comments, and parentheses that span lines (RFC 1035 §5.1). This file also decodes a zone file's bytes, and converts
+// the escapes `\X` (the character X) and `\DDD` (the byte with that decimal value).
 
 /** A token, without its quotes but with its escapes. `position` is the `LINE:COLUMN` that error messages report. */
 export interface ZoneToken {
@@ -10,12 +11,29 @@ export interface ZoneToken {
   readonly position: string
 }
 
-/** A logical line: one line, or several that parentheses join. */
+/** One line, or several that parentheses join. `line` is the first one's number. If indented, it has no owner name. */
 export interface ZoneLine {
-  readonly firstLineNumber: number
-  /** An indented line has no owner name. */
+  readonly line: number
   readonly isIndented: boolean
   readonly tokens: readonly ZoneToken[]
+}
+
+/**
+ * Decodes the bytes of a zone file. If they are not valid UTF-8, each non-ASCII byte becomes a `\DDD` escape, which
+ * preserves it.
+ */
+export function decodeZoneText(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+  } catch {
+    const text = Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
+    // `text` has one character per byte, so a UTF-8 byte order mark is three characters.
+    const withoutBom = text.replace(/^\xef\xbb\xbf/, '')
+    // Leave an escaped backslash alone. A non-ASCII byte becomes `\DDD`, whether or not it was escaped.
+    return withoutBom.replaceAll(/\\\\|\\?([\x80-\xff])/g, (whole, byte?: string) =>
+      byte ? `\\${byte.charCodeAt(0)}` : whole,
+    )
+  }
 }
 
 /** The logical lines of a text. If there is a `parenthesisError`, it comes after any error in `lines`. */
@@ -40,7 +58,7 @@ export function splitZoneText(whole: string): SplitZoneText {
   let lineStartOffset = 0
   let isIndented = false
   const finishLine = (): void => {
-    if (tokens.length > 0) lines.push({ firstLineNumber, isIndented, tokens })
+    if (tokens.length > 0) lines.push({ line: firstLineNumber, isIndented, tokens })
     tokens = []
   }
   const fail = (message: string, place: string): SplitZoneText => ({
@@ -71,8 +89,15 @@ export function splitZoneText(whole: string): SplitZoneText {
       if (i === 0) isIndented = true
       i++
     } else {
-      const { token, end } = readToken(text, i, lineNumber, lineStartOffset)
-      tokens.push(token)
+      const isQuoted = c === '"'
+      const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
+      // COMPAT: report the column after the token. If the token ends the line, report the column of its last character
+      // instead. CoreDNS's error messages have these columns (miekg/dns scan.go).
+      const endsLine = end >= text.length || text[end] === '\n'
+      const lastColumn = end - lineStartOffset
+      const column = endsLine ? lastColumn : lastColumn + 1
+      // `readQuoted` ends past the text if the closing quote is missing.
+      tokens.push({ text: tokenText, isQuoted, isUnclosed: end > text.length, position: `${lineNumber}:${column}` })
       // A quoted token may span lines.
       lineNumber += text.slice(i, end).split('\n').length - 1
       i = end
@@ -83,33 +108,39 @@ export function splitZoneText(whole: string): SplitZoneText {
   return unclosedPosition === undefined ? { lines } : fail('unbalanced brace', unclosedPosition)
 }
 
-/** Reads the token at `start`, on the line that begins at `lineStartOffset`. `end` is the offset after the token. */
-function readToken(
-  text: string,
-  start: number,
-  lineNumber: number,
-  lineStartOffset: number,
-): { token: ZoneToken; end: number } {
-  const isQuoted = text[start] === '"'
-  const { text: tokenText, end } = isQuoted ? readQuoted(text, start) : readUnquoted(text, start)
-  // COMPAT: report the column after the token. If the token ends the line, report the column of its last character
-  // instead. CoreDNS's error messages have these columns (miekg/dns scan.go).
-  const endsLine = end >= text.length || text[end] === '\n'
-  const lastColumn = end - lineStartOffset
-  const column = endsLine ? lastColumn : lastColumn + 1
-  // `readQuoted` ends past the text if the closing quote is missing.
-  const isUnclosed = end > text.length
-  return { token: { text: tokenText, isQuoted, isUnclosed, position: `${lineNumber}:${column}` }, end }
-}
-
 function readQuoted(text: string, start: number): { text: string; end: number } {
   let end = start + 1
   while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1
   return { text: text.slice(start + 1, end), end: end + 1 }
 }
 
-function readUnquoted(text: string, start: number): { text: string; end: number } {
+function readPlain(text: string, start: number): { text: string; end: number } {
   let end = start
   while (end < text.length && !/[\s;()"]/.test(text[end] ?? '')) end += text[end] === '\\' ? 2 : 1
   return { text: text.slice(start, end), end }
+}
+
+/**
+ * Resolves the escapes in a token, and encodes non-ASCII text as UTF-8. Each character of the result represents one
+ * byte.
+ */
+export function unescapeText(text: string): string {
+  const bytes = /[^\u0000-\u007f]/.test(text) ? utf8Text(text) : text
+  return bytes.includes('\\') ? bytes.replaceAll(/\\([0-9]{3})|\\(.)/gs, unescapeOne) : bytes
+}
+
+function unescapeOne(_whole: string, digits: string | undefined, character: string | undefined): string {
+  return digits === undefined ? (character ?? '') : String.fromCharCode(Number(digits) & 255)
+}
+
+/** Escapes quotes, backslashes and bytes outside printable ASCII. Each character of `bytes` represents one byte. */
+export function escapeText(bytes: string): string {
+  const escaped = bytes.replaceAll(/["\\]/g, (c) => `\\${c}`)
+  return escaped.replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)
+}
+
+function utf8Text(text: string): string {
+  // `encodeURIComponent` writes each UTF-8 byte that is not a plain character as `%XX`.
+  const decodeByte = (_whole: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16))
+  return encodeURIComponent(text).replaceAll(/%([0-9A-F]{2})/g, decodeByte)
 }

@@ -14,10 +14,10 @@ export interface ZoneData {
   readonly apexNs: readonly DnsRecord[]
   readonly apexNsSignatures: readonly DnsRecord[]
   /** All other records, by lower-case owner name. */
-  readonly recordsByOwner: ReadonlyMap<Name, readonly DnsRecord[]>
+  readonly records: ReadonlyMap<Name, readonly DnsRecord[]>
   /** The lower-case names that exist, including empty non-terminals. */
-  readonly existingNames: ReadonlySet<Name>
-  /** The keys of `recordsByOwner` in canonical order (RFC 4034 §6.1), for NSEC proofs that a name does not exist. */
+  readonly existing: ReadonlySet<Name>
+  /** The owner names of `records` in canonical order (RFC 4034 §6.1), for NSEC proofs that a name does not exist. */
   readonly sortedOwners: readonly Name[]
 }
 
@@ -48,35 +48,35 @@ export function parseZoneFile(
   if (soa === undefined) return { error: `file "${fileName}" has no SOA record for origin ${zoneName}` }
   // Records outside the zone are accepted but ignored.
   const inZone = parsed.records.filter((record) => isUnder(zoneName, foldName(record.name)))
-  return { zone: buildZoneData(zoneName, foldRecord(soa), inZone.map(foldRecord)) }
+  return { zone: zoneOf(zoneName, foldRecord(soa), inZone.map(foldRecord)) }
 }
 
 /** Indexes the records of a zone. */
-function buildZoneData(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneData {
-  const recordsByOwner = new Map<Name, DnsRecord[]>()
-  const existingNames = new Set<Name>([origin])
+function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneData {
+  const records = new Map<Name, DnsRecord[]>()
+  const existing = new Set<Name>([origin])
   const apexNs: DnsRecord[] = []
   const soaSignatures: DnsRecord[] = []
   const apexNsSignatures: DnsRecord[] = []
   for (const record of list) {
     const name = foldName(record.name)
     const covered = coveredType(record)
-    // COMPAT: as in CoreDNS plugin/file, the apex's SOA and NS records stay out of `recordsByOwner`, so an apex without
-    // other records has no entry there. The SOA record is already in `soa`.
+    // COMPAT: as in CoreDNS plugin/file, the apex's SOA and NS records stay out of `records`, so an apex without other
+    // records has no entry there. The SOA record is already in `soa`.
     if (record.type === rrType.SOA) continue
     if (covered === rrType.SOA) soaSignatures.push(record)
     else if (name === origin && record.type === rrType.NS) apexNs.push(record)
     else if (name === origin && covered === rrType.NS) apexNsSignatures.push(record)
     else {
-      const ownerRecords = recordsByOwner.get(name)
-      if (ownerRecords === undefined) recordsByOwner.set(name, [record])
+      const ownerRecords = records.get(name)
+      if (ownerRecords === undefined) records.set(name, [record])
       else ownerRecords.push(record)
       // The name exists, and so do its ancestors in the zone, even if they have no records (empty non-terminals).
-      for (let at = name; isUnder(origin, at) && at !== origin; at = parentName(at)) existingNames.add(at)
+      for (let at = name; isUnder(origin, at) && at !== origin; at = parentName(at)) existing.add(at)
     }
   }
-  const sortedOwners = [...recordsByOwner.keys()].sort(compareNames)
-  return { origin, soa, soaSignatures, apexNs, apexNsSignatures, recordsByOwner, existingNames, sortedOwners }
+  const sortedOwners = [...records.keys()].sort(compareNames)
+  return { origin, soa, soaSignatures, apexNs, apexNsSignatures, records, existing, sortedOwners }
 }
 
 /**
@@ -104,16 +104,16 @@ function coveredType({ type, data }: DnsRecord): number | undefined {
 
 /** Returns the records with this lower-case owner and type, except the apex's SOA and NS records. */
 export function recordsOf(zone: ZoneData, name: Name, type: number): readonly DnsRecord[] {
-  return (zone.recordsByOwner.get(name) ?? []).filter((record) => record.type === type)
+  return (zone.records.get(name) ?? []).filter((record) => record.type === type)
 }
 
 /** Returns the RRSIGs that cover the records that `recordsOf` returns. */
 export function signaturesOf(zone: ZoneData, name: Name, type: number): readonly DnsRecord[] {
-  return (zone.recordsByOwner.get(name) ?? []).filter((record) => coveredType(record) === type)
+  return (zone.records.get(name) ?? []).filter((record) => coveredType(record) === type)
 }
 
 /** Returns the last owner name that is at or before `name` in canonical order. */
-export function ownerAtOrBefore({ sortedOwners }: ZoneData, name: Name): Name | undefined {
+export function ownerBefore({ sortedOwners }: ZoneData, name: Name): Name | undefined {
   let [low, high] = [0, sortedOwners.length]
   while (low < high) {
     const middle = (low + high) >> 1

@@ -4,9 +4,8 @@
 
 import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
-import { estimateGeneratedLines, expandGenerateDirective } from './generate.ts'
-import { parseRecordLine } from './parse-record.ts'
-import { parseTtl, resolveAgainstOrigin } from './parse-ttl-and-name.ts'
+import { countGenerated, generateLines } from './generate.ts'
+import { parseRecordLine, parseTtl, resolveName } from './parse-record.ts'
 import { splitZoneText, type ZoneLine } from './split-zone-text.ts'
 
 /** The records of a file, or its first error. */
@@ -21,36 +20,36 @@ interface ParserState {
   readonly origin: Name
   readonly ttlSeconds: number | undefined
   /** The nesting depth of `$INCLUDE`. */
-  readonly includeDepth: number
+  readonly depth: number
   /** Running totals for the whole zone, which are checked against the limits. */
-  readonly zoneTotals: { includes: number; generated: number }
+  readonly counts: { includes: number; generated: number }
 }
 
 /** The maximum nesting of `$INCLUDE` (miekg/dns). */
-const maxIncludeDepth = 7
+const maxDepth = 7
 /** The limits, for a whole zone, on `$INCLUDE` directives and on generated records. */
 const maxIncludes = 100_000
-const maxGeneratedRecords = 5_000_000
+const maxGenerated = 5_000_000
 
 /** The default TTL of generated records. COMPAT: they ignore their file's `$TTL` (miekg/dns generate.go). */
 const generatedTtl = 3600
 
 /** Reads all records of a zone file. */
 export function readZoneRecords(text: string, fileName: string, origin: Name, readFile: ReadZoneFile): ZoneRecords {
-  return readRecordsFromText(
+  return readText(
     text,
-    { fileName, origin, ttlSeconds: undefined, includeDepth: 0, zoneTotals: { includes: 0, generated: 0 } },
+    { fileName, origin, ttlSeconds: undefined, depth: 0, counts: { includes: 0, generated: 0 } },
     readFile,
   )
 }
 
 /** Reads the records of a zone file, of an included file, or of the lines that a `$GENERATE` produced. */
-function readRecordsFromText(text: string, state: ParserState, readFile: ReadZoneFile): ZoneRecords {
-  const { fileName, zoneTotals } = state
+function readText(text: string, state: ParserState, readFile: ReadZoneFile): ZoneRecords {
+  const { fileName, counts } = state
   // Estimate the output of all `$GENERATE` directives first, so that an oversized text is rejected before it expands.
-  zoneTotals.generated += estimateGeneratedLines(text)
-  if (zoneTotals.generated > maxGeneratedRecords)
-    return { error: `${fileName}: dns: $GENERATE makes more than ${maxGeneratedRecords} records` }
+  counts.generated += countGenerated(text)
+  if (counts.generated > maxGenerated)
+    return { error: `${fileName}: dns: $GENERATE makes more than ${maxGenerated} records` }
   let { origin, ttlSeconds } = state
   let hasTtlDirective = false
   // The name of the previous record. An indented line has no name of its own, and uses this one.
@@ -61,12 +60,12 @@ function readRecordsFromText(text: string, state: ParserState, readFile: ReadZon
     const { tokens, isIndented } = line
     const argument = tokens[1]
     const fail = (message: string, token = argument): ZoneRecords => {
-      const position = token?.position ?? tokens[tokens.length - 1]?.position ?? `${line.firstLineNumber}:0`
+      const position = token?.position ?? tokens[tokens.length - 1]?.position ?? `${line.line}:0`
       return { error: `${fileName}: dns: ${message}: ${JSON.stringify(token?.text ?? '')} at line: ${position}` }
     }
     switch (tokens[0]?.text) {
       case '$ORIGIN': {
-        const name = argument === undefined ? undefined : resolveAgainstOrigin(argument.text, origin)
+        const name = argument === undefined ? undefined : resolveName(argument.text, origin)
         if (name === undefined) return fail('bad origin name')
         origin = foldName(name)
         continue
@@ -81,8 +80,8 @@ function readRecordsFromText(text: string, state: ParserState, readFile: ReadZon
       case '$GENERATE': {
         const inner =
           tokens[0].text === '$INCLUDE'
-            ? readIncludedRecords(line, { ...state, origin, ttlSeconds }, readFile)
-            : readGeneratedRecords(line, { ...state, origin }, readFile)
+            ? includedRecords(line, { ...state, origin, ttlSeconds }, readFile)
+            : generatedRecords(line, { ...state, origin }, readFile)
         // An error in the directive itself is reported at this line. An error in an included or generated record
         // already contains its own position.
         if ('directiveError' in inner) return fail(inner.directiveError)
@@ -104,37 +103,33 @@ function readRecordsFromText(text: string, state: ParserState, readFile: ReadZon
 }
 
 /** Reads the records of `$INCLUDE FILE [ORIGIN]`. A relative path starts at the directory of the including file. */
-function readIncludedRecords(
+function includedRecords(
   { tokens }: ZoneLine,
   state: ParserState,
   readFile: ReadZoneFile,
 ): ZoneRecords | { directiveError: string } {
   const [, givenPath, originText] = tokens.map((token) => token.text)
   if (givenPath === undefined) return { directiveError: 'expecting $INCLUDE value, not this...' }
-  const origin = originText === undefined ? state.origin : resolveAgainstOrigin(originText, state.origin)
+  const origin = originText === undefined ? state.origin : resolveName(originText, state.origin)
   if (origin === undefined) return { directiveError: 'bad origin name' }
-  if (state.includeDepth >= maxIncludeDepth) return { directiveError: 'too deeply nested $INCLUDE' }
-  if (++state.zoneTotals.includes > maxIncludes) return { directiveError: `more than ${maxIncludes} uses of $INCLUDE` }
+  if (state.depth >= maxDepth) return { directiveError: 'too deeply nested $INCLUDE' }
+  if (++state.counts.includes > maxIncludes) return { directiveError: `more than ${maxIncludes} uses of $INCLUDE` }
   const baseDirectory = state.fileName.includes('/') ? state.fileName.slice(0, state.fileName.lastIndexOf('/') + 1) : ''
   const path = givenPath.startsWith('/') ? givenPath : `${baseDirectory}${givenPath}`
   const text = readFile(path)
   if (text === undefined)
     return { directiveError: `failed to open \`${givenPath}': open ${path}: no such file or directory` }
-  return readRecordsFromText(
-    text,
-    { ...state, fileName: path, origin: foldName(origin), includeDepth: state.includeDepth + 1 },
-    readFile,
-  )
+  return readText(text, { ...state, fileName: path, origin: foldName(origin), depth: state.depth + 1 }, readFile)
 }
 
 /** Reads the records of `$GENERATE RANGE TEMPLATE`, such as `$GENERATE 1-9 host$ A 192.0.2.$`. */
-function readGeneratedRecords(
+function generatedRecords(
   { tokens }: ZoneLine,
   state: ParserState,
   readFile: ReadZoneFile,
 ): ZoneRecords | { directiveError: string } {
   const template = tokens.slice(2).map(({ text, isQuoted }) => (isQuoted ? `"${text}"` : text))
-  const generated = expandGenerateDirective(tokens[1]?.text ?? '', template.join(' '))
+  const generated = generateLines(tokens[1]?.text ?? '', template.join(' '))
   if ('error' in generated) return { directiveError: generated.error }
-  return readRecordsFromText(generated.lines.join('\n'), { ...state, ttlSeconds: generatedTtl }, readFile)
+  return readText(generated.lines.join('\n'), { ...state, ttlSeconds: generatedTtl }, readFile)
 }

@@ -19,7 +19,7 @@ export function isMap(value: ExpressionValue): value is { readonly [key: string]
  * The built-in functions by name. They throw if an argument has the wrong type. `null` represents the language's
  * `nil`, so a parameter that defaults to `null` treats a missing argument as `nil`.
  */
-export const builtinFunctions: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue } = {
+export const builtins: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue } = {
   len(value = null) {
     // Spreading counts Unicode code points rather than UTF-16 units.
     if (typeof value === 'string') return [...value].length
@@ -66,16 +66,13 @@ export const builtinFunctions: { readonly [name: string]: (...args: readonly Exp
   bitshr: (a, b) => asNumber(a) >> asNumber(b),
 }
 
-type HigherOrderBuiltin = (
-  items: readonly ExpressionValue[],
-  body: (item: ExpressionValue) => ExpressionValue,
-) => ExpressionValue
+type Closure = (items: readonly ExpressionValue[], body: (item: ExpressionValue) => ExpressionValue) => ExpressionValue
 
 /**
  * The built-in functions that evaluate an expression (`body`) for the elements of a list. In `any(list, # > 1)`, the
  * body is `# > 1`, and `#` is the current element.
  */
-export const higherOrderBuiltins: ReadonlyMap<string, HigherOrderBuiltin> = new Map<string, HigherOrderBuiltin>([
+export const closures: ReadonlyMap<string, Closure> = new Map<string, Closure>([
   ['all', (items, body) => items.every((item) => body(item) === true)],
   ['any', (items, body) => items.some((item) => body(item) === true)],
   ['none', (items, body) => !items.some((item) => body(item) === true)],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { evaluateExpression } from './evaluate.ts'
+import { evaluate } from './evaluate.ts'
 import { parseExpression } from './parse-expression.ts'
 
 test.each([
@@ -28,5 +28,5 @@ test.each([
 ])('%s evaluates to %j', (text, expected) => {
   const parsed = parseExpression(text)
   if ('error' in parsed) throw new Error(parsed.error)
-  expect(evaluateExpression(parsed.expression, { variables: {}, functions: {} })).toEqual(expected)
+  expect(evaluate(parsed.expression, { values: {}, functions: {} })).toEqual(expected)
 })

@@ -3,47 +3,41 @@
 // mismatch, are thrown, and the caller must catch them.
 
 import { compileGoRegexp } from '../regexp/go-regexp.ts'
-import { builtinFunctions, type ExpressionValue, higherOrderBuiltins, isMap } from './builtins.ts'
+import { builtins, closures, type ExpressionValue, isMap } from './builtins.ts'
 import type { Expression } from './parse-expression.ts'
 
 /** The variables and functions that an expression can use in addition to the built-in ones. */
 export interface ExpressionScope {
-  readonly variables: { readonly [name: string]: ExpressionValue }
+  readonly values: { readonly [name: string]: ExpressionValue }
   readonly functions: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue }
 }
 
 /** Returns the first identifier that is neither built in nor accepted by `isDefined`. */
-export function findUnknownIdentifier(
-  expression: Expression,
-  isDefined: (name: string) => boolean,
-): string | undefined {
-  const isKnown = (name: string): boolean =>
-    isDefined(name) || Object.hasOwn(builtinFunctions, name) || higherOrderBuiltins.has(name)
-  return collectIdentifiers(expression).find((name) => !isKnown(name))
+export function unknownName(expression: Expression, isDefined: (name: string) => boolean): string | undefined {
+  const isKnown = (name: string): boolean => isDefined(name) || Object.hasOwn(builtins, name) || closures.has(name)
+  return namesOf(expression).find((name) => !isKnown(name))
 }
 
-function collectIdentifiers(expression: Expression): string[] {
+function namesOf(expression: Expression): string[] {
   switch (expression.kind) {
     case 'name':
       return [expression.name]
     case 'call':
-      return [expression.name, ...expression.args.flatMap(collectIdentifiers)]
+      return [expression.name, ...expression.args.flatMap(namesOf)]
     case 'list':
-      return expression.items.flatMap(collectIdentifiers)
+      return expression.items.flatMap(namesOf)
     case 'map':
-      return expression.entries.flatMap(([key, value]) => [...collectIdentifiers(key), ...collectIdentifiers(value)])
+      return expression.entries.flatMap(([key, value]) => [...namesOf(key), ...namesOf(value)])
     case 'unary':
-      return collectIdentifiers(expression.operand)
+      return namesOf(expression.operand)
     case 'binary':
-      return [...collectIdentifiers(expression.left), ...collectIdentifiers(expression.right)]
+      return [...namesOf(expression.left), ...namesOf(expression.right)]
     case 'choice':
-      return [expression.test, expression.yes, expression.no].flatMap(collectIdentifiers)
+      return [expression.test, expression.yes, expression.no].flatMap(namesOf)
     case 'member':
-      return [...collectIdentifiers(expression.object), ...collectIdentifiers(expression.key)]
+      return [...namesOf(expression.object), ...namesOf(expression.key)]
     case 'slice':
-      return [expression.object, expression.from, expression.to].flatMap((part) =>
-        part ? collectIdentifiers(part) : [],
-      )
+      return [expression.object, expression.from, expression.to].flatMap((part) => (part ? namesOf(part) : []))
     case 'value':
     case 'element':
       return []
@@ -54,19 +48,15 @@ function collectIdentifiers(expression: Expression): string[] {
  * Evaluates an expression, and throws on a runtime error. An unknown variable evaluates to `null`. `element` is the
  * value of `#`, which stands for the current list item in a call such as `any(list, # > 1)`.
  */
-export function evaluateExpression(
-  expression: Expression,
-  scope: ExpressionScope,
-  element?: ExpressionValue,
-): ExpressionValue {
-  const evaluateChild = (inner: Expression): ExpressionValue => evaluateExpression(inner, scope, element)
+export function evaluate(expression: Expression, scope: ExpressionScope, element?: ExpressionValue): ExpressionValue {
+  const evaluateChild = (inner: Expression): ExpressionValue => evaluate(inner, scope, element)
   switch (expression.kind) {
     case 'value':
       return expression.value
     case 'element':
       return element ?? null
     case 'name':
-      return Object.hasOwn(scope.variables, expression.name) ? (scope.variables[expression.name] ?? null) : null
+      return Object.hasOwn(scope.values, expression.name) ? (scope.values[expression.name] ?? null) : null
     case 'list':
       return expression.items.map(evaluateChild)
     case 'map':
@@ -78,7 +68,7 @@ export function evaluateExpression(
         ? !asBoolean(evaluateChild(expression.operand))
         : applySign(expression.operator, evaluateChild(expression.operand))
     case 'binary':
-      return evaluateBinary(
+      return binary(
         expression.operator,
         () => evaluateChild(expression.left),
         () => evaluateChild(expression.right),
@@ -86,36 +76,36 @@ export function evaluateExpression(
     case 'choice':
       return evaluateChild(asBoolean(evaluateChild(expression.test)) ? expression.yes : expression.no)
     case 'member':
-      return evaluateMember(evaluateChild(expression.object), evaluateChild(expression.key), expression.isOptional)
+      return memberOf(evaluateChild(expression.object), evaluateChild(expression.key), expression.isOptional)
     case 'slice':
-      return evaluateSlice(
+      return sliceOf(
         evaluateChild(expression.object),
         expression.from && evaluateChild(expression.from),
         expression.to && evaluateChild(expression.to),
       )
     case 'call':
-      return evaluateCall(expression, scope, element)
+      return call(expression, scope, element)
   }
 }
 
-function evaluateCall(
+function call(
   { name, args }: Extract<Expression, { kind: 'call' }>,
   scope: ExpressionScope,
   element: ExpressionValue | undefined,
 ): ExpressionValue {
   const scopeFunction = Object.hasOwn(scope.functions, name) ? scope.functions[name] : undefined
-  if (scopeFunction !== undefined) return scopeFunction(...args.map((arg) => evaluateExpression(arg, scope, element)))
-  // A higher-order function, such as `any`, evaluates its second argument for each list item.
-  const listFunction = higherOrderBuiltins.get(name)
+  if (scopeFunction !== undefined) return scopeFunction(...args.map((arg) => evaluate(arg, scope, element)))
+  // `closures` holds the built-in functions, such as `any`, that evaluate their second argument for each list item.
+  const listFunction = closures.get(name)
   if (listFunction !== undefined) {
     const [list, body] = args
-    const items = list === undefined ? null : evaluateExpression(list, scope, element)
+    const items = list === undefined ? null : evaluate(list, scope, element)
     if (!Array.isArray(items)) throw new Error(`builtin ${name} takes only array`)
-    return listFunction(items, (item) => (body === undefined ? item : evaluateExpression(body, scope, item)))
+    return listFunction(items, (item) => (body === undefined ? item : evaluate(body, scope, item)))
   }
-  const builtin = Object.hasOwn(builtinFunctions, name) ? builtinFunctions[name] : undefined
+  const builtin = Object.hasOwn(builtins, name) ? builtins[name] : undefined
   if (builtin === undefined) throw new Error(`unknown name ${name}`)
-  return builtin(...args.map((arg) => evaluateExpression(arg, scope, element)))
+  return builtin(...args.map((arg) => evaluate(arg, scope, element)))
 }
 
 function asBoolean(value: ExpressionValue): boolean {
@@ -129,7 +119,7 @@ function applySign(operator: string, value: ExpressionValue): number {
 }
 
 /** Applies a binary operator. The operands are functions, so that `||`, `&&` and `??` can skip the right one. */
-function evaluateBinary(operator: string, left: () => ExpressionValue, right: () => ExpressionValue): ExpressionValue {
+function binary(operator: string, left: () => ExpressionValue, right: () => ExpressionValue): ExpressionValue {
   switch (operator) {
     case '||':
     case 'or':
@@ -174,7 +164,7 @@ function applyToStrings(operator: string, a: string, b: string): boolean | strin
     case 'endsWith':
       return a.endsWith(b)
     case 'matches': {
-      const pattern = compileRegexpCached(b)
+      const pattern = compiledPattern(b)
       if ('error' in pattern) throw new Error(pattern.error)
       return pattern.test(a)
     }
@@ -187,13 +177,13 @@ function applyToStrings(operator: string, a: string, b: string): boolean | strin
  * Caches compiled patterns, because compiling costs far more than matching. Its size is bounded, because a pattern can
  * be built from the data of a DNS query.
  */
-const regexpCache = new Map<string, ReturnType<typeof compileGoRegexp>>()
-const maxCachedRegexps = 64
+const patterns = new Map<string, ReturnType<typeof compileGoRegexp>>()
+const maxPatterns = 64
 
-function compileRegexpCached(text: string): ReturnType<typeof compileGoRegexp> {
-  const pattern = regexpCache.get(text) ?? compileGoRegexp(text)
-  if (regexpCache.size > maxCachedRegexps) regexpCache.clear()
-  regexpCache.set(text, pattern)
+function compiledPattern(text: string): ReturnType<typeof compileGoRegexp> {
+  const pattern = patterns.get(text) ?? compileGoRegexp(text)
+  if (patterns.size > maxPatterns) patterns.clear()
+  patterns.set(text, pattern)
   return pattern
 }
 
@@ -244,7 +234,7 @@ function isEqual(a: ExpressionValue, b: ExpressionValue): boolean {
 }
 
 /** Evaluates `object[key]` or `object.key`. `isOptional` is true for `object?.key`. */
-function evaluateMember(object: ExpressionValue, key: ExpressionValue, isOptional: boolean): ExpressionValue {
+function memberOf(object: ExpressionValue, key: ExpressionValue, isOptional: boolean): ExpressionValue {
   if (Array.isArray(object) && typeof key === 'number') {
     const item = object.at(key)
     if (item === undefined) throw new Error(`index out of range: ${key} (array length is ${object.length})`)
@@ -255,7 +245,7 @@ function evaluateMember(object: ExpressionValue, key: ExpressionValue, isOptiona
   throw new Error(`cannot fetch ${String(key)}`)
 }
 
-function evaluateSlice(
+function sliceOf(
   object: ExpressionValue,
   from: ExpressionValue | undefined,
   to: ExpressionValue | undefined,

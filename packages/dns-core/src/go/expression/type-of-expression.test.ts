@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { compileExpression } from '../../plugins/shared/query-functions.ts'
-import type { ExpressionType } from './type-of-expression.ts'
+import type { ValueType } from './type-of-expression.ts'
 
-const names = new Map<string, ExpressionType>([
+const names = new Map<string, ValueType>([
   ['group', 'any'],
   ['unknown', 'any'],
 ])

@@ -2,25 +2,25 @@
 // expr-lang, the Go library that CoreDNS uses, so error messages name Go types. An unknown type (`any`) is compatible
 // with every type. The rules follow the expr-lang 1.17 checker, and the signatures CoreDNS 1.15 plugin/pkg/expression.
 
-import { higherOrderBuiltins } from './builtins.ts'
+import { closures } from './builtins.ts'
 import type { Expression } from './parse-expression.ts'
 
 /** A static type. `any` means unknown, and `list T` is a list with elements of type T. */
-export type ExpressionType = 'string' | 'int' | 'float' | 'bool' | 'nil' | 'map' | 'any' | `list ${string}`
+export type ValueType = 'string' | 'int' | 'float' | 'bool' | 'nil' | 'map' | 'any' | `list ${string}`
 
 /** The types of the variables that an expression may use. */
-export type VariableTypes = ReadonlyMap<string, ExpressionType>
+export type NameTypes = ReadonlyMap<string, ValueType>
 
 /** The type of an expression, or a type error with the message of expr-lang. */
-export type TypeCheckResult = { readonly type: ExpressionType } | { readonly error: string }
+export type TypedExpression = { readonly type: ValueType } | { readonly error: string }
 
-/** A type error. `typeCheckExpression` catches it. */
+/** A type error. `typeOfExpression` catches it. */
 class TypeCheckError extends Error {}
 
 /** Returns the type of an expression, or its first type error. */
-export function typeCheckExpression(expression: Expression, variableTypes: VariableTypes = new Map()): TypeCheckResult {
+export function typeOfExpression(expression: Expression, names: NameTypes = new Map()): TypedExpression {
   try {
-    return { type: inferType(expression, { variableTypes, elementType: 'any' }) }
+    return { type: typeOf(expression, { names, element: 'any' }) }
   } catch (cause) {
     if (cause instanceof TypeCheckError) return { error: cause.message }
     throw cause
@@ -28,74 +28,74 @@ export function typeCheckExpression(expression: Expression, variableTypes: Varia
 }
 
 interface Scope {
-  readonly variableTypes: VariableTypes
+  readonly names: NameTypes
   /** The type of `#`, which is the current list element in a call such as `any(list, # > 1)`. */
-  readonly elementType: ExpressionType
+  readonly element: ValueType
 }
 
-function inferType(expression: Expression, scope: Scope): ExpressionType {
+function typeOf(expression: Expression, scope: Scope): ValueType {
   switch (expression.kind) {
     case 'value':
       return typeOfValue(expression.value)
     case 'element':
-      return scope.elementType
+      return scope.element
     case 'name':
-      return scope.variableTypes.get(expression.name) ?? 'any'
+      return scope.names.get(expression.name) ?? 'any'
     case 'list':
-      return `list ${commonType(expression.items.map((item) => inferType(item, scope)))}`
+      return `list ${commonType(expression.items.map((item) => typeOf(item, scope)))}`
     case 'map':
       // The values are visited only to find type errors in them.
-      for (const [, value] of expression.entries) inferType(value, scope)
+      for (const [, value] of expression.entries) typeOf(value, scope)
       return 'map'
     case 'unary':
-      return unaryType(expression.operator, inferType(expression.operand, scope))
+      return unaryType(expression.operator, typeOf(expression.operand, scope))
     case 'binary':
-      return binaryType(expression.operator, inferType(expression.left, scope), inferType(expression.right, scope))
+      return binaryType(expression.operator, typeOf(expression.left, scope), typeOf(expression.right, scope))
     case 'choice': {
-      const test = inferType(expression.test, scope)
+      const test = typeOf(expression.test, scope)
       if (!isAssignable(test, 'bool')) throw new TypeCheckError(`non-bool expression (type ${test}) used as condition`)
-      return commonType([inferType(expression.yes, scope), inferType(expression.no, scope)])
+      return commonType([typeOf(expression.yes, scope), typeOf(expression.no, scope)])
     }
     case 'member':
       return memberType(expression, scope)
     case 'slice':
-      return inferType(expression.object, scope)
+      return typeOf(expression.object, scope)
     case 'call':
       return callType(expression.name, expression.args, scope)
   }
 }
 
-function typeOfValue(value: string | number | boolean | null): ExpressionType {
+function typeOfValue(value: string | number | boolean | null): ValueType {
   if (value === null) return 'nil'
   if (typeof value === 'number') return Number.isInteger(value) ? 'int' : 'float'
   return typeof value === 'boolean' ? 'bool' : 'string'
 }
 
-function commonType(types: readonly ExpressionType[]): ExpressionType {
+function commonType(types: readonly ValueType[]): ValueType {
   const [first = 'any'] = types
   return types.every((type) => type === first) ? first : 'any'
 }
 
-function elementTypeOf(type: ExpressionType): ExpressionType {
-  return type.startsWith('list ') ? (type.slice('list '.length) as ExpressionType) : 'any'
+function elementOf(type: ValueType): ValueType {
+  return type.startsWith('list ') ? (type.slice('list '.length) as ValueType) : 'any'
 }
 
-function isAssignable(type: ExpressionType, ...wanted: readonly ExpressionType[]): boolean {
+function isAssignable(type: ValueType, ...wanted: readonly ValueType[]): boolean {
   return type === 'any' || wanted.includes('any') || wanted.includes(type)
 }
 
-function isNumber(type: ExpressionType): boolean {
+function isNumber(type: ValueType): boolean {
   return isAssignable(type, 'int', 'float')
 }
 
-function unaryType(operator: string, operand: ExpressionType): ExpressionType {
+function unaryType(operator: string, operand: ValueType): ValueType {
   const isValid = operator === 'not' ? isAssignable(operand, 'bool') : isNumber(operand)
   if (!isValid) throw new TypeCheckError(`invalid operation: ${operator} (mismatched type ${goTypeName(operand)})`)
   return operand
 }
 
-function binaryType(operator: string, left: ExpressionType, right: ExpressionType): ExpressionType {
-  const result = operatorResultType(operator, left, right)
+function binaryType(operator: string, left: ValueType, right: ValueType): ValueType {
+  const result = resultOf(operator, left, right)
   if (result !== undefined) return result
   throw new TypeCheckError(
     `invalid operation: ${operator} (mismatched types ${goTypeName(left)} and ${goTypeName(right)})`,
@@ -103,8 +103,8 @@ function binaryType(operator: string, left: ExpressionType, right: ExpressionTyp
 }
 
 /** Returns the result type of a binary operator, or `undefined` if it does not accept these operand types. */
-function operatorResultType(operator: string, left: ExpressionType, right: ExpressionType): ExpressionType | undefined {
-  const bothAre = (...wanted: readonly ExpressionType[]): boolean =>
+function resultOf(operator: string, left: ValueType, right: ValueType): ValueType | undefined {
+  const bothAre = (...wanted: readonly ValueType[]): boolean =>
     isAssignable(left, ...wanted) && isAssignable(right, ...wanted)
   switch (operator) {
     case '==':
@@ -141,7 +141,7 @@ function operatorResultType(operator: string, left: ExpressionType, right: Expre
     case 'endsWith':
       return bothAre('string') ? 'bool' : undefined
     case 'in':
-      return inOperatorType(left, right)
+      return inType(left, right)
     // The only other operator is `??`.
     default:
       return 'any'
@@ -149,21 +149,21 @@ function operatorResultType(operator: string, left: ExpressionType, right: Expre
 }
 
 /** Returns the type of `left in right`, or `undefined` for invalid operands. Throws if a list cannot contain `left`. */
-function inOperatorType(left: ExpressionType, right: ExpressionType): ExpressionType | undefined {
+function inType(left: ValueType, right: ValueType): ValueType | undefined {
   if (right === 'any' || right === 'map') return 'bool'
   if (left === 'any' && right === 'string') return 'bool'
   if (!right.startsWith('list ')) return undefined
-  const element = elementTypeOf(right)
+  const element = elementOf(right)
   if (areComparable(left, element)) return 'bool'
   throw new TypeCheckError(`cannot use ${goTypeName(left)} as type ${goTypeName(element)} in array`)
 }
 
-function arithmeticType(left: ExpressionType, right: ExpressionType): ExpressionType {
+function arithmeticType(left: ValueType, right: ValueType): ValueType {
   if (left === 'any' || right === 'any') return 'any'
   return left === 'int' && right === 'int' ? 'int' : 'float'
 }
 
-function areComparable(left: ExpressionType, right: ExpressionType): boolean {
+function areComparable(left: ValueType, right: ValueType): boolean {
   if (left === right) return true
   if (left === 'any' || right === 'any') return true
   if (left === 'nil' || right === 'nil') return true
@@ -172,12 +172,12 @@ function areComparable(left: ExpressionType, right: ExpressionType): boolean {
 }
 
 /** Returns the type of `object[key]` or `object.key`. */
-function memberType({ object, key }: Expression & { readonly kind: 'member' }, scope: Scope): ExpressionType {
-  const objectType = inferType(object, scope)
-  const keyType = inferType(key, scope)
+function memberType({ object, key }: Expression & { readonly kind: 'member' }, scope: Scope): ValueType {
+  const objectType = typeOf(object, scope)
+  const keyType = typeOf(key, scope)
   if (objectType === 'any' || objectType === 'map' || objectType === 'nil') return 'any'
   if (objectType.startsWith('list ')) {
-    if (isAssignable(keyType, 'int')) return elementTypeOf(objectType)
+    if (isAssignable(keyType, 'int')) return elementOf(objectType)
     throw new TypeCheckError(`array elements can only be selected using an integer (got ${goTypeName(keyType)})`)
   }
   throw new TypeCheckError(`type ${objectType}[${goTypeName(keyType)}] is undefined`)
@@ -185,8 +185,8 @@ function memberType({ object, key }: Expression & { readonly kind: 'member' }, s
 
 interface Signature {
   /** The parameter types. If absent, any arguments are accepted. */
-  readonly parameters?: readonly ExpressionType[]
-  readonly returns: ExpressionType
+  readonly parameters?: readonly ValueType[]
+  readonly returns: ValueType
 }
 
 /** The function signatures. A function that is not listed accepts any arguments and returns `any`. */
@@ -213,26 +213,27 @@ function withSignature(names: readonly string[], signature: Signature): (readonl
   return names.map((name) => [name, signature] as const)
 }
 
-function callType(name: string, args: readonly Expression[], scope: Scope): ExpressionType {
+function callType(name: string, args: readonly Expression[], scope: Scope): ValueType {
   const types = argumentTypes(name, args, scope)
   const { parameters, returns }: Signature = signatures.get(name) ?? { returns: 'any' }
   if (parameters !== undefined) checkArguments(name, types, parameters)
   return returns
 }
 
-function argumentTypes(name: string, [first, ...others]: readonly Expression[], scope: Scope): ExpressionType[] {
+function argumentTypes(name: string, [first, ...others]: readonly Expression[], scope: Scope): ValueType[] {
   if (first === undefined) return []
-  const firstType = inferType(first, scope)
-  // In a call such as `any(list, # > 1)`, `#` has the element type of the first argument.
-  const othersScope = higherOrderBuiltins.has(name) ? { ...scope, elementType: elementTypeOf(firstType) } : scope
-  return [firstType, ...others.map((arg) => inferType(arg, othersScope))]
+  const firstType = typeOf(first, scope)
+  // `closures` names the functions that evaluate an argument for each element of a list, as in `any(list, # > 1)`.
+  // There, `#` has the element type of the first argument.
+  const othersScope = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
+  return [firstType, ...others.map((arg) => typeOf(arg, othersScope))]
 }
 
-function checkArguments(name: string, types: readonly ExpressionType[], parameters: readonly ExpressionType[]): void {
+function checkArguments(name: string, types: readonly ValueType[], parameters: readonly ValueType[]): void {
   if (types.length < parameters.length) throw new TypeCheckError(`not enough arguments to call ${name}`)
   if (types.length > parameters.length) throw new TypeCheckError(`too many arguments to call ${name}`)
   for (const [index, type] of types.entries()) {
-    const parameter = parameters[index] as ExpressionType
+    const parameter = parameters[index] as ValueType
     if (isAssignable(type, parameter)) continue
     // The trailing space is part of expr-lang's message.
     throw new TypeCheckError(`cannot use ${goTypeName(type)} as argument (type ${parameter}) to call ${name} `)
@@ -240,8 +241,8 @@ function checkArguments(name: string, types: readonly ExpressionType[], paramete
 }
 
 /** Formats a type as Go prints it, for error messages. */
-function goTypeName(type: ExpressionType): string {
-  if (type.startsWith('list ')) return `[]${elementTypeOf(type) === 'any' ? 'interface {}' : elementTypeOf(type)}`
+function goTypeName(type: ValueType): string {
+  if (type.startsWith('list ')) return `[]${elementOf(type) === 'any' ? 'interface {}' : elementOf(type)}`
   if (type === 'map') return 'map[string]interface {}'
   return type === 'float' ? 'float64' : type
 }

@@ -52,6 +52,6 @@ export function mustCompile(pattern: string): GoRegexp {
  * Substitutes a result of `exec` into a replacement: `{1}` is the first group, and `{0}` is the whole match. A
  * placeholder for a group that does not exist is left unchanged.
  */
-export function substituteGroups(replacement: string, match: readonly string[]): string {
+export function fillGroups(replacement: string, match: readonly string[]): string {
   return replacement.replaceAll(/\{([0-9]{1,3})\}/g, (whole, index: string) => match[Number(index)] ?? whole)
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isTruthy } from './go-template-values.ts'
+import { isTrue } from './go-template-values.ts'
 
 test.each([
   [{}, false],
@@ -8,5 +8,5 @@ test.each([
   [0n, false],
   [1n, true],
 ])('isTrue(%o) is %s', (value, expected) => {
-  expect(isTruthy(value)).toBe(expected)
+  expect(isTrue(value)).toBe(expected)
 })

@@ -13,10 +13,10 @@ export interface TemplateObject {
 }
 
 /** Formats a value as `{{ . }}` does in Go: a slice as `[1 2]`, a struct as `{1 2}`, and a map as `map[a:1 b:2]`. */
-export function printTemplateValue(value: TemplateValue): string {
+export function printValue(value: TemplateValue): string {
   // COMPAT: Go's text/template prints this for a missing map entry.
   if (value === undefined) return '<no value>'
-  if (Array.isArray(value)) return `[${value.map(printTemplateValue).join(' ')}]`
+  if (Array.isArray(value)) return `[${value.map(printValue).join(' ')}]`
   if (typeof value === 'object') {
     const entries = Object.entries(value as TemplateObject).filter(([name]) => name !== 'isStructure')
     if ((value as TemplateObject)['isStructure'] === true)
@@ -31,11 +31,11 @@ export function printTemplateValue(value: TemplateValue): string {
  * Reports whether a value is true in `{{ if }}`. Zero and empty values are false. A struct is always true, as in Go:
  * its `isStructure` marker keeps it from being empty.
  */
-export function isTruthy(value: TemplateValue): boolean {
+export function isTrue(value: TemplateValue): boolean {
   if (typeof value === 'object') return Object.keys(value).length > 0
   return value !== undefined && value !== '' && value !== 0 && value !== 0n && value !== false
 }
 
 function printItem(item: TemplateObject[string]): string {
-  return typeof item === 'function' ? '' : printTemplateValue(item)
+  return typeof item === 'function' ? '' : printValue(item)
 }

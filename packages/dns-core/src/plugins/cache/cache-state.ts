@@ -15,14 +15,10 @@ export interface CacheState {
   watchingPlugins: readonly WatchingPlugin[]
 }
 
-export function cacheMetricLabels({ zonesLabel }: CacheState, { server }: Context): readonly string[] {
+export function metricLabels({ zonesLabel }: CacheState, { server }: Context): readonly string[] {
   return [server.server, zonesLabel, server.view]
 }
 
-export function metricLabelsWithType(
-  { zonesLabel }: CacheState,
-  { server }: Context,
-  cacheType: string,
-): readonly string[] {
+export function cacheTypeLabels({ zonesLabel }: CacheState, { server }: Context, cacheType: string): readonly string[] {
   return [server.server, cacheType, zonesLabel, server.view]
 }

@@ -1,25 +1,25 @@
 // The storage of the cache plugin: a success cache and a denial cache (NXDOMAIN, NODATA and failures). A stored reply
 // is an *item*, which is found by two kinds of key:
-// - Its cache key identifies the DNS question. Both caches may have an item for the same key.
+// - Its cache key (`key`) identifies the DNS question. Both caches may have an item for the same key.
 // - Its eviction keys name the Services or addresses that it depends on, so that a cluster change evicts only the
 //   affected items. For example, the reply for `web.shop.svc.cluster.local` has the eviction key `shop/web`.
 
-import type { ChangedNames } from '../../kube/apply-change.ts'
 import { evictionKeyOf, evictionKeysOfChange, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
+import type { ChangedNames } from '../../kube/zone-index.ts'
 import type { ZoneOptions } from '../../kube/zone-options.ts'
-import { foldName, longestMatchingZone, type Name } from '../../message/name.ts'
+import { foldName, longestZone, type Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import type { KubernetesPlugin } from '../kubernetes/kubernetes.ts'
 import type { CacheConfig } from './cache-config.ts'
-import { type CacheItem, markSuperseded, remainingTtlSeconds } from './cache-item.ts'
+import { type CacheItem, remainingSeconds, supersede } from './cache-item.ts'
 import { ItemQueue } from './item-queue.ts'
 import { RecentChanges } from './recent-changes.ts'
 
 type CacheType = 'success' | 'denial'
 
-/** Returns which of the two caches stores a kind of reply. */
-export function cacheTypeOf(replyKind: CacheItem['replyKind']): CacheType {
-  return replyKind === 'success' || replyKind === 'delegation' ? 'success' : 'denial'
+/** Returns which of the two caches stores a class of replies. */
+export function cacheTypeOf(replyClass: CacheItem['replyClass']): CacheType {
+  return replyClass === 'success' || replyClass === 'delegation' ? 'success' : 'denial'
 }
 
 /** The cached replies by key. As in CoreDNS, successes and denials are stored separately. */
@@ -30,10 +30,10 @@ export class CacheStore {
   }
   private readonly config: CacheConfig
   private readonly cacheKeysByEvictionKey = new Map<string, Set<string>>()
-  /** The zones of the kubernetes and k8s_external plugins. `evictOnClusterChanges` sets them. */
+  /** The zones of the kubernetes and k8s_external plugins. `follow` sets them. */
   private clusterZones: { readonly options: ZoneOptions; readonly externalZones: readonly Name[] } | undefined
   /** The recent cluster changes, so that a reply that became outdated while it was in flight is not stored. */
-  readonly recentChanges: RecentChanges = new RecentChanges()
+  readonly changes: RecentChanges = new RecentChanges()
 
   /** The memory limit of each of the two caches. */
   private readonly maxQueueBytes: number
@@ -47,33 +47,33 @@ export class CacheStore {
     return this.queues[cacheType].size
   }
 
-  /** Reports whether the name is outside the zones for which `disable` turns off caching of this kind of reply. */
-  isCachingEnabled(replyKind: CacheItem['replyKind'], name: Name): boolean {
-    return longestMatchingZone(this.config[cacheTypeOf(replyKind)].disabledZones, foldName(name)) === undefined
+  /** Reports whether a reply may be stored. `except` has the zones of the Corefile's `disable` property. */
+  accepts(replyClass: CacheItem['replyClass'], name: Name): boolean {
+    return longestZone(this.config[cacheTypeOf(replyClass)].except, foldName(name)) === undefined
   }
 
-  /** Returns the item of a cache key even if it has expired, preferring a denial. */
-  peek(cacheKey: string): CacheItem | undefined {
-    return this.queues.denial.get(cacheKey) ?? this.queues.success.get(cacheKey)
+  /** Returns the item of a key even if it has expired, preferring a denial. */
+  peek(key: string): CacheItem | undefined {
+    return this.queues.denial.get(key) ?? this.queues.success.get(key)
   }
 
   /**
-   * Returns the item to serve: one that is fresh, or that expired less than `maxStaleMs` ago (`serve_stale`). If both
+   * Returns the item to serve: one that is fresh, or that expired less than `staleMs` ago (`serve_stale`). If both
    * caches have such an item, the denial wins, except in two cases: it is a SERVFAIL, or stale items are allowed
    * and `prefersPositive` is set (`serve_stale_policy prefer_positive`).
    */
-  get(cacheKey: string, nowMs: number, maxStaleMs: number, prefersPositive: boolean): CacheItem | undefined {
-    const unlessTooStale = (item: CacheItem | undefined): CacheItem | undefined => {
+  get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
+    const usable = (item: CacheItem | undefined): CacheItem | undefined => {
       if (item === undefined) return undefined
-      const secondsLeft = remainingTtlSeconds(item, nowMs)
+      const secondsLeft = remainingSeconds(item, nowMs)
       if (secondsLeft > 0) return item
       const staleSeconds = -secondsLeft
-      return staleSeconds < maxStaleMs / 1000 ? item : undefined
+      return staleSeconds < staleMs / 1000 ? item : undefined
     }
-    const success = unlessTooStale(this.queues.success.get(cacheKey))
-    const denial = unlessTooStale(this.queues.denial.get(cacheKey))
+    const success = usable(this.queues.success.get(key))
+    const denial = usable(this.queues.denial.get(key))
     if (success === undefined || denial === undefined) return success ?? denial
-    if (prefersPositive && maxStaleMs > 0) return success
+    if (prefersPositive && staleMs > 0) return success
     return denial.rcode === rcode.SERVFAIL ? success : denial
   }
 
@@ -97,15 +97,15 @@ export class CacheStore {
    * the same key. Returns the number of old items that were evicted to stay within the capacity and the memory limit.
    */
   set(item: CacheItem, evictionKeys: readonly string[], replacesDenial: boolean): number {
-    const cacheKey = item.key
-    const cacheType = cacheTypeOf(item.replyKind)
+    const { key } = item
+    const cacheType = cacheTypeOf(item.replyClass)
     const queue = this.queues[cacheType]
-    this.remove(cacheType, cacheKey)
+    this.remove(cacheType, key)
     // The other cache may have an item for this key, which `get` might no longer choose. The server can keep a reply's
-    // encoded bytes and resend them without calling `get`, so `markSuperseded` tells it to discard those bytes.
-    const itemInOtherCache = this.peek(cacheKey)
-    if (itemInOtherCache !== undefined) markSuperseded(itemInOtherCache)
-    if (cacheType === 'success' && replacesDenial) this.remove('denial', cacheKey)
+    // encoded bytes and resend them without calling `get`, so `supersede` tells it to discard those bytes.
+    const itemInOtherCache = this.peek(key)
+    if (itemInOtherCache !== undefined) supersede(itemInOtherCache)
+    if (cacheType === 'success' && replacesDenial) this.remove('denial', key)
     for (const evictionKey of evictionKeys) this.addEvictionKey(item, evictionKey)
     queue.add(item)
     let evicted = 0
@@ -117,38 +117,34 @@ export class CacheStore {
   }
 
   /**
-   * Subscribes to the kubernetes plugin's index, and evicts the items that each change affects. `onEvicted` receives
-   * the number of cache keys removed, if there are any.
+   * Subscribes to the kubernetes plugin's index, and evicts the items that each change affects. `report` receives the
+   * number of cache keys removed, if there are any.
    */
-  evictOnClusterChanges(
-    plugin: KubernetesPlugin,
-    externalZones: readonly Name[],
-    onEvicted: (evictedKeyCount: number) => void,
-  ): void {
+  follow(plugin: KubernetesPlugin, externalZones: readonly Name[], report: (dropped: number) => void): void {
     this.clusterZones = { options: plugin.config.options, externalZones }
     plugin.index.onChange((changed) => {
-      const evictedKeyCount = this.evictChangedNames(changed)
-      if (evictedKeyCount > 0) onEvicted(evictedKeyCount)
+      const dropped = this.dropChanged(changed)
+      if (dropped > 0) report(dropped)
     })
   }
 
   private isOverLimit(cacheType: CacheType): boolean {
-    const { size, estimatedBytes } = this.queues[cacheType]
-    return size > this.config[cacheType].capacity || estimatedBytes > this.maxQueueBytes
+    const { size, bytes } = this.queues[cacheType]
+    return size > this.config[cacheType].capacity || bytes > this.maxQueueBytes
   }
 
   /** Removes an item from one cache, and reports whether it was there. */
-  private remove(cacheType: CacheType, cacheKey: string): boolean {
-    const item = this.queues[cacheType].get(cacheKey)
+  private remove(cacheType: CacheType, key: string): boolean {
+    const item = this.queues[cacheType].get(key)
     if (item === undefined) return false
-    markSuperseded(item)
+    supersede(item)
     this.queues[cacheType].delete(item)
     for (const evictionKey of item.evictionKeys) {
-      // Keep the cache key in the index if the item in the other cache has the same eviction key.
-      if (this.peek(cacheKey)?.evictionKeys.includes(evictionKey)) continue
-      const cacheKeys = this.cacheKeysByEvictionKey.get(evictionKey)
-      cacheKeys?.delete(cacheKey)
-      if (cacheKeys?.size === 0) this.cacheKeysByEvictionKey.delete(evictionKey)
+      // Keep the key in the index if the item in the other cache has the same eviction key.
+      if (this.peek(key)?.evictionKeys.includes(evictionKey)) continue
+      const keys = this.cacheKeysByEvictionKey.get(evictionKey)
+      keys?.delete(key)
+      if (keys?.size === 0) this.cacheKeysByEvictionKey.delete(evictionKey)
     }
     return true
   }
@@ -160,27 +156,27 @@ export class CacheStore {
     this.cacheKeysByEvictionKey.set(evictionKey, cacheKeys.add(item.key))
   }
 
-  private evictChangedNames(changed: ChangedNames): number {
+  private dropChanged(changed: ChangedNames): number {
     const hasClusterItems = this.cacheKeysByEvictionKey.size > 0
-    if (hasClusterItems && !changed.isEverything) return this.evictDependents(evictionKeysOfChange(changed))
+    if (hasClusterItems && !changed.isEverything) return this.drop(evictionKeysOfChange(changed))
     // Either everything changed, or no item depends on the cluster yet, as at startup. In both cases, skip computing
     // the change's eviction keys: mark all replies in flight as outdated, and drop all cluster-dependent items.
-    this.recentChanges.recordAllChanged()
-    return this.evictDependents([...this.cacheKeysByEvictionKey.keys()])
+    this.changes.addAll()
+    return this.drop([...this.cacheKeysByEvictionKey.keys()])
   }
 
   /** Records these eviction keys as changed, and removes their items. Returns the number of cache keys removed. */
-  evictDependents(changedKeys: Iterable<string>): number {
-    let evictedKeyCount = 0
+  drop(changedKeys: Iterable<string>): number {
+    let dropped = 0
     for (const evictionKey of changedKeys) {
-      this.recentChanges.recordChange(evictionKey)
-      for (const cacheKey of this.cacheKeysByEvictionKey.get(evictionKey) ?? []) {
-        const removedSuccess = this.remove('success', cacheKey)
-        const removedDenial = this.remove('denial', cacheKey)
-        if (removedSuccess || removedDenial) evictedKeyCount++
+      this.changes.add(evictionKey)
+      for (const key of this.cacheKeysByEvictionKey.get(evictionKey) ?? []) {
+        const removedSuccess = this.remove('success', key)
+        const removedDenial = this.remove('denial', key)
+        if (removedSuccess || removedDenial) dropped++
       }
       this.cacheKeysByEvictionKey.delete(evictionKey)
     }
-    return evictedKeyCount
+    return dropped
   }
 }

@@ -7,13 +7,13 @@
 import type { CacheItem } from './cache-item.ts'
 
 /** The estimated memory of an item, excluding its strings. */
-const itemOverheadBytes = 256
+const itemBytes = 256
 /** The estimated memory of an eviction key, which names cluster data, such as a Service, that the item depends on. */
 const evictionKeyBytes = 512
 
 /** Cached responses from oldest to newest. It has no size limit of its own; the caller evicts items. */
 export class ItemQueue {
-  estimatedBytes = 0
+  bytes = 0
   oldest: CacheItem | undefined
   private newest: CacheItem | undefined
   private readonly items = new Map<string, CacheItem>()
@@ -29,7 +29,7 @@ export class ItemQueue {
   /** Adds an item. Its key must not be in the queue. */
   add(item: CacheItem): void {
     this.items.set(item.key, item)
-    this.estimatedBytes += estimateItemBytes(item)
+    this.bytes += bytesOf(item)
     item.older = this.newest
     if (this.newest === undefined) this.oldest = item
     else this.newest.newer = item
@@ -39,7 +39,7 @@ export class ItemQueue {
   /** Removes an item, which must be in the queue. */
   delete(item: CacheItem): void {
     this.items.delete(item.key)
-    this.estimatedBytes -= estimateItemBytes(item)
+    this.bytes -= bytesOf(item)
     if (item.older === undefined) this.oldest = item.newer
     else item.older.newer = item.newer
     if (item.newer === undefined) this.newest = item.older
@@ -49,8 +49,7 @@ export class ItemQueue {
   }
 }
 
-function estimateItemBytes({ key, packedReply, evictionKeys }: CacheItem): number {
-  // The key is counted at two bytes per character. `packedReply` is the response in wire format, one byte per
-  // character.
-  return itemOverheadBytes + 2 * key.length + packedReply.length + evictionKeyBytes * evictionKeys.length
+function bytesOf({ key, packed, evictionKeys }: CacheItem): number {
+  // The key is counted at two bytes per character. `packed` is the response in wire format, one byte per character.
+  return itemBytes + 2 * key.length + packed.length + evictionKeyBytes * evictionKeys.length
 }

@@ -12,14 +12,14 @@ const chunkBytes = 4096
 /** A reusable buffer for unpacking small replies. Reuse is safe, because the decoder copies what it keeps. */
 const scratch = new Uint8Array(chunkBytes)
 
-/** Packs a reply. If the upstream's message is passed as `upstreamBytes`, it is stored without re-encoding. */
-export function packReply(query: Query, reply: Reply, upstreamBytes: Uint8Array | undefined): string {
+/** Packs a reply. If the upstream's message is passed as `received`, it is stored without re-encoding. */
+export function packReply(query: Query, reply: Reply, received: Uint8Array | undefined): string {
   // The form `compressed` always compresses names, which is not worth the time for one or two records. The form
   // `original` compresses them only if CoreDNS would when sending this reply.
   const form = reply.answer.length + reply.additional.length > 2 ? 'compressed' : 'original'
   // Encode for TCP, so that the reply is not truncated to a UDP size. The result is borrowed from the encoder's own
   // buffer, and is copied into `packed` before the next reply can overwrite it.
-  const bytes = upstreamBytes ?? borrowEncodedReply(queryOf(query.name, query.type, { transport: 'tcp' }), reply, form)
+  const bytes = received ?? borrowEncodedReply(queryOf(query.name, query.type, { transport: 'tcp' }), reply, form)
   let packed = ''
   // Convert in chunks, because the number of arguments of a call is limited.
   for (let at = 0; at < bytes.length; at += chunkBytes) {

@@ -3,40 +3,33 @@
 
 import type { Context } from '../../chain/plugin.ts'
 import type { Name } from '../../message/name.ts'
-import { type Eventually, failOutcome, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
+import { type Eventually, failed, type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { targetOf } from '../../message/record.ts'
 import { rcode } from '../../message/record-types.ts'
 import { emptyReply, type Reply } from '../../message/reply.ts'
 import type { CacheConfig } from './cache-config.ts'
-import { createCacheItem } from './cache-item.ts'
-import { type CacheState, metricLabelsWithType } from './cache-state.ts'
-import { cacheTypeOf } from './cache-store.ts'
-import { packReply } from './packed-reply.ts'
 import {
   type ClassifiedReply,
   classifyReply,
-  computeCacheTtl,
+  createItem,
   isDefinitiveAnswer,
   isPositiveAnswer,
   isStorable,
+  lifetimeSeconds,
   withoutOpt,
   withUniformTtl,
-} from './reply-rules.ts'
+} from './cache-item.ts'
+import { type CacheState, cacheTypeLabels } from './cache-state.ts'
+import { cacheTypeOf } from './cache-store.ts'
+import { packReply } from './packed-reply.ts'
 
 /**
- * The reason for querying the later plugins. It decides which replies are stored, and whether a stored success removes
- * the denial (such as NXDOMAIN) that the cache has for the same query:
- *
- * | reason     | occasion                                        | stores                 | removes the denial    |
- * | ---------- | ----------------------------------------------- | ---------------------- | --------------------- |
- * | `bypass`   | the reply is not worth caching                  | nothing                | no                    |
- * | `miss`     | the cache has no item                           | any storable reply     | no                    |
- * | `prefetch` | a fresh item is refreshed in the background     | any storable reply     | yes                   |
- * | `stale`    | an expired item is refreshed in the background  | NOERROR and NXDOMAIN   | yes                   |
- * | `verify`   | an expired item is checked before it is served  | NOERROR and NXDOMAIN   | if it has a timeout   |
- *
- * `serve_stale_policy prefer_positive` changes the last two columns; see `shouldStore` and `replacesDenial`.
+ * The reason for querying the later plugins:
+ * - `bypass`: the reply will not be stored.
+ * - `miss`: the cache has no entry.
+ * - `verify`: a stale entry is verified before it is served.
+ * - `prefetch`, `stale`: an entry is refreshed in the background.
  */
 type QueryReason = 'bypass' | 'miss' | 'verify' | 'prefetch' | 'stale'
 
@@ -48,37 +41,34 @@ export function queryAndStore(
   context: Context,
   reason: QueryReason,
 ): Eventually<Outcome> {
-  const changeCountAtQuery = state.store.recentChanges.changeCount
+  const changeCountAtQuery = state.store.changes.count
   // COMPAT: the query is sent with AD set, so that the stored entry records whether the data is authenticated (CoreDNS
   // authenticatedRefreshState).
-  return whenResolved(context.next({ ...query, authenticData: true }), (outcome) => {
+  return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
     const { config } = state
     switch (outcome.kind) {
       case 'reply': {
         const { reply } = outcome
-        const { reply: clientReply, cacheTtlSeconds, replyKind } = classifyAndApplyTtl(state, query, reply)
-        if (cacheTtlSeconds > 0 && shouldStore(config, reason, query, reply) && isStorable(query, replyKind, reply)) {
-          storeReply(state, key, query, { reply, replyKind, cacheTtlSeconds }, reason, context, changeCountAtQuery)
+        const { reply: clientReply, seconds, replyClass } = withCacheTtl(state, query, reply)
+        if (seconds > 0 && shouldStore(config, reason, query, reply) && isStorable(query, replyClass, reply)) {
+          storeReply(state, key, query, { reply, replyClass, seconds }, reason, context, changeCountAtQuery)
         }
-        return replyOutcome(clientReply)
+        return replied(clientReply)
       }
       // A `fail` outcome is an rcode without a reply.
       case 'fail': {
         if (outcome.error === undefined || outcome.rcode !== rcode.SERVFAIL) return withoutRdOverride(outcome)
         // After a miss, a SERVFAIL with an error, such as an upstream's timeout, is cached for the `servfail` duration.
-        if (config.servfailTtlSeconds > 0 && reason === 'miss') {
+        if (config.failSeconds > 0 && reason === 'miss') {
           const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
-          const failure: ClassifiedReply = { reply, replyKind: 'failure', cacheTtlSeconds: config.servfailTtlSeconds }
+          const failure: ClassifiedReply = { reply, replyClass: 'failure', seconds: config.failSeconds }
           storeReply(state, key, query, failure, reason, context, changeCountAtQuery)
         }
-        return failOutcome(outcome.rcode, outcome.error)
+        return failed(outcome.rcode, outcome.error)
       }
       // The messages of a zone transfer get the cache's TTL, but are not stored.
       case 'stream':
-        return {
-          kind: 'stream',
-          replies: outcome.replies.map((reply) => classifyAndApplyTtl(state, query, reply).reply),
-        }
+        return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(state, query, reply).reply) }
       default:
         return outcome
     }
@@ -108,7 +98,7 @@ function shouldStore({ prefersPositive }: CacheConfig, reason: QueryReason, quer
 /**
  * Stores a reply, unless cluster data that it depends on changed while it was in flight.
  *
- * @param changeCountAtQuery - the value of `store.recentChanges.changeCount` when the later plugins were queried
+ * @param changeCountAtQuery - the value of `store.changes.count` when the later plugins were queried
  */
 function storeReply(
   state: CacheState,
@@ -120,31 +110,27 @@ function storeReply(
   changeCountAtQuery: number,
 ): void {
   const { config, store, ports } = state
-  const { reply, replyKind } = classified
-  if (!store.isCachingEnabled(replyKind, query.name)) return
+  const { reply, replyClass } = classified
+  if (!store.accepts(replyClass, query.name)) return
   context.answeredBy.isCacheable = true
-  // `received` is the upstream's response, if `forward` produced the reply.
   const { received, aliases = [] } = context.answeredBy
   const evictionKeys = evictionKeysOf(state, query, reply, aliases)
-  if (evictionKeys.some((evictionKey) => store.recentChanges.hasChangedSince(evictionKey, changeCountAtQuery))) return
+  if (evictionKeys.some((evictionKey) => store.changes.hasChanged(evictionKey, changeCountAtQuery))) return
   // If no plugin has changed the upstream's reply, its original bytes can be stored without encoding it again.
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
-  const item = createCacheItem(key, packed, classified, ports.nowMs())
+  const item = createItem(key, packed, classified, ports.nowMs())
   const evicted = store.set(item, evictionKeys, replacesDenial(config, reason, query, reply))
   if (evicted > 0)
     ports.metrics.add(
       'coredns_cache_evictions_total',
-      metricLabelsWithType(state, context, cacheTypeOf(replyKind)),
+      cacheTypeLabels(state, context, cacheTypeOf(replyClass)),
       evicted,
     )
-  ports.metrics.set('coredns_cache_entries', metricLabelsWithType(state, context, 'success'), store.size('success'))
-  ports.metrics.set('coredns_cache_entries', metricLabelsWithType(state, context, 'denial'), store.size('denial'))
+  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'success'), store.size('success'))
+  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'denial'), store.size('denial'))
 }
 
-/**
- * Returns the eviction keys of a reply, which name the cluster data that it depends on, such as `NAMESPACE/SERVICE`.
- * `aliases` are the names that later plugins looked up to build it.
- */
+/** Returns the eviction keys of a reply. `aliases` are the names that later plugins looked up to build it. */
 function evictionKeysOf(state: CacheState, query: Query, reply: Reply, aliases: readonly Name[]): string[] {
   const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
   const watchingPlugins = state.watchingPlugins.filter((watchingPlugin) => watchingPlugin.mayAffect(query, aliases))
@@ -159,15 +145,15 @@ function evictionKeysOf(state: CacheState, query: Query, reply: Reply, aliases: 
 function replacesDenial(config: CacheConfig, reason: QueryReason, query: Query, reply: Reply): boolean {
   if (config.prefersPositive) return isPositiveAnswer(query, reply)
   // A verification with a timeout may finish after the client has been answered, so it counts as background too.
-  if (reason === 'verify') return (config.serveStale?.verifyTimeoutMs ?? 0) > 0
+  if (reason === 'verify') return (config.stale?.verifyTimeoutMs ?? 0) > 0
   return reason !== 'miss'
 }
 
 /**
  * Prepares a fresh reply for the client: removes its OPT record, and gives every record the TTL that it is cached with.
  */
-function classifyAndApplyTtl(state: CacheState, query: Query, reply: Reply): ClassifiedReply {
-  const replyKind = classifyReply(query, reply)
-  const cacheTtlSeconds = computeCacheTtl(state.config, replyKind, reply)
-  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(cacheTtlSeconds)), cacheTtlSeconds, replyKind }
+function withCacheTtl(state: CacheState, query: Query, reply: Reply): ClassifiedReply {
+  const replyClass = classifyReply(query, reply)
+  const seconds = lifetimeSeconds(state.config, replyClass, reply)
+  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, replyClass }
 }

@@ -3,10 +3,10 @@ import { RecentChanges } from './recent-changes.ts'
 
 it('reports only the eviction keys that changed after the given count', () => {
   const changes = new RecentChanges()
-  changes.recordChange('early')
-  const since = changes.changeCount
-  changes.recordChange('late')
-  expect(['early', 'late', 'never'].map((evictionKey) => changes.hasChangedSince(evictionKey, since))).toEqual([
+  changes.add('early')
+  const since = changes.count
+  changes.add('late')
+  expect(['early', 'late', 'never'].map((evictionKey) => changes.hasChanged(evictionKey, since))).toEqual([
     false,
     true,
     false,
@@ -16,7 +16,7 @@ it('reports only the eviction keys that changed after the given count', () => {
 it('reports every changed eviction key after its capacity is exceeded', () => {
   const changes = new RecentChanges()
   const evictionKeys = Array.from({ length: 10_000 }, (_, index) => `shop/${index}`)
-  for (const evictionKey of evictionKeys) changes.recordChange(evictionKey)
-  expect(evictionKeys.filter((evictionKey) => !changes.hasChangedSince(evictionKey, 0))).toEqual([])
-  expect(changes.hasChangedSince('shop/0', changes.changeCount)).toBe(false)
+  for (const evictionKey of evictionKeys) changes.add(evictionKey)
+  expect(evictionKeys.filter((evictionKey) => !changes.hasChanged(evictionKey, 0))).toEqual([])
+  expect(changes.hasChanged('shop/0', changes.count)).toBe(false)
 })

@@ -14,18 +14,18 @@ export interface WatchingPlugin {
 }
 
 /**
- * Returns the block's plugins that watch objects, and calls `evictDependents` with a plugin's eviction key whenever its
- * answers may have changed. `plugins` must be in the order in which they handle a query.
+ * Returns the block's plugins that watch objects, and calls `drop` with a plugin's eviction key whenever its answers
+ * may have changed. `plugins` must be in the order in which they handle a query.
  */
 export function subscribeToWatchingPlugins(
   plugins: readonly NamedPlugin[],
-  evictDependents: (evictionKey: string) => void,
+  drop: (evictionKey: string) => void,
 ): readonly WatchingPlugin[] {
-  const cacheIndex = plugins.findIndex(({ name }) => name === 'cache')
-  return plugins.flatMap(({ name, plugin }, pluginIndex): WatchingPlugin[] => {
+  const cacheAt = plugins.findIndex(({ name }) => name === 'cache')
+  return plugins.flatMap(({ name, plugin }, at): WatchingPlugin[] => {
     // Only a plugin that watches objects has `inputs`.
     if (plugin.inputs === undefined) return []
-    const isAfterCache = pluginIndex > cacheIndex
+    const isAfterCache = at > cacheAt
     const mayHandle = (query: Query): boolean => !plugin.ignores?.(query)
     const watchingPlugin: WatchingPlugin = {
       evictionKey: `plugin ${name}`,
@@ -34,7 +34,7 @@ export function subscribeToWatchingPlugins(
       mayAffect: (query, aliases) =>
         (isAfterCache && mayHandle(query)) || aliases.some((name) => mayHandle({ ...query, name })),
     }
-    plugin.inputs.onChange(() => evictDependents(watchingPlugin.evictionKey))
+    plugin.inputs.onChange(() => drop(watchingPlugin.evictionKey))
     return [watchingPlugin]
   })
 }

@@ -2,32 +2,33 @@
 // periodically (CoreDNS plugin/auto). By default, the file `db.example.org` becomes the zone `example.org`.
 // `Ports` is the interface through which plugins do I/O, such as reading files and logging.
 
+import { anyArguments } from '../../chain/arity.ts'
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import type { DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
-import { compileGoRegexp, type GoRegexp, mustCompile, substituteGroups } from '../../go/regexp/go-regexp.ts'
+import { compileGoRegexp, fillGroups, type GoRegexp, mustCompile } from '../../go/regexp/go-regexp.ts'
 import { isUnder, type Name } from '../../message/name.ts'
 import { pollEvery } from '../shared/poll-every.ts'
-import { pathAtRoot, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
+import { pathAtRoot, zonesOrBlock } from '../shared/zone-arguments.ts'
 import {
-  createServedZone,
-  createZonesPlugin,
   defaultReloadMs,
-  loadZoneIfChanged,
-  parseReloadInterval,
+  loadZone,
+  reloadInterval,
   type ServedZone,
+  servedZone,
+  serveZones,
   zoneFileProperties,
 } from './served-zones.ts'
 
 interface AutoConfig {
   /** Only zones at or below these names are served. */
-  readonly allowedZones: readonly Name[]
+  readonly zones: readonly Name[]
   readonly directory: string
-  readonly fileNamePattern: GoRegexp
+  readonly pattern: GoRegexp
   /** The template of the zone name, in which `{1}` is the pattern's first group. */
-  readonly zoneNameTemplate: string
+  readonly template: string
   readonly reloadMs: number
 }
 
@@ -38,13 +39,13 @@ export const auto: PluginDefinition<AutoConfig> = definePlugin({
   name: 'auto',
   summary: 'Answers names from the zone files of a directory.',
   syntax: '[ZONES...]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   properties: {
     directory: { min: 1, max: 3, syntax: 'DIR [REGEXP ORIGIN_TEMPLATE]', summary: 'Where the zone files are.' },
     ...zoneFileProperties,
   },
   configure: configureAuto,
-  create: (config, ports) => createAutoPlugin(config, ports),
+  create: (config, ports) => createAuto(config, ports),
 })
 
 function configureAuto(input: ConfigureInput): AutoConfig {
@@ -57,16 +58,16 @@ function configureAuto(input: ConfigureInput): AutoConfig {
   if (line?.args.length === 2)
     input.fail(`Wrong argument count or unexpected line ending after '${expression?.text}'`, line.end)
   return {
-    allowedZones: zonesOrBlockDefault(input, directive?.args ?? []),
+    zones: zonesOrBlock(input, directive?.args ?? []),
     directory: pathAtRoot(input.block.root, directory?.text ?? ''),
-    fileNamePattern: expression === undefined ? mustCompile(defaultPattern) : parseFileNamePattern(input, expression),
-    zoneNameTemplate: template?.text ?? defaultTemplate,
-    reloadMs: parseReloadInterval(input, lines, defaultReloadMs),
+    pattern: expression === undefined ? mustCompile(defaultPattern) : patternOf(input, expression),
+    template: template?.text ?? defaultTemplate,
+    reloadMs: reloadInterval(input, lines, defaultReloadMs),
   }
 }
 
 /** Compiles REGEXP, which has Go's syntax as in CoreDNS. If it does not compile, reports that and uses the default. */
-function parseFileNamePattern(input: ConfigureInput, token: DirectiveToken): GoRegexp {
+function patternOf(input: ConfigureInput, token: DirectiveToken): GoRegexp {
   const pattern = compileGoRegexp(token.text)
   if ('error' in pattern) {
     input.failPlain(pattern.error)
@@ -76,7 +77,7 @@ function parseFileNamePattern(input: ConfigureInput, token: DirectiveToken): GoR
   return pattern
 }
 
-function createAutoPlugin(config: AutoConfig, ports: Ports): Plugin {
+function createAuto(config: AutoConfig, ports: Ports): Plugin {
   const { directory, reloadMs } = config
   const zones = new Map<Name, ServedZone>()
   const scan = (): void => {
@@ -89,7 +90,7 @@ function createAutoPlugin(config: AutoConfig, ports: Ports): Plugin {
     }
     for (const [name, { source }] of zones) {
       // Keep a zone whose file was not listed, unless the file is known to be gone.
-      if (!pathsByZone.has(name) && !isFileGone(source.path, ports)) pathsByZone.set(name, source.path)
+      if (!pathsByZone.has(name) && !isAbsent(source.path, ports)) pathsByZone.set(name, source.path)
       if (pathsByZone.has(name)) continue
       zones.delete(name)
       ports.log('info', `plugin/auto: Deleting zone \`${name}'`)
@@ -101,18 +102,18 @@ function createAutoPlugin(config: AutoConfig, ports: Ports): Plugin {
     const current = zones.get(name)
     const isSameFile = current?.source.path === path
     // With `reloadsByMtime: false`, a modified file takes effect only if its SOA serial has changed.
-    const zone = isSameFile ? current : createServedZone({ path, reloadMs, reloadsByMtime: false })
-    const error = loadZoneIfChanged(name, zone, ports)
+    const zone = isSameFile ? current : servedZone({ path, reloadMs, reloadsByMtime: false })
+    const error = loadZone(name, zone, ports)
     if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
-    // `loadZoneIfChanged` updates `zone.data` only on success, so a zone that is already served keeps its last valid
-    // data, and a new file that fails to load has none and is not added.
+    // `loadZone` updates `zone.data` only on success, so a zone that is already served keeps its last valid data, and a
+    // new file that fails to load has none and is not added.
     if (isSameFile || zone.data === undefined) return
     zones.set(name, zone)
     ports.log('info', `plugin/auto: Inserting zone \`${name}' from: ${path}`)
   }
   scan()
   return {
-    ...createZonesPlugin(zones, { fallthrough: [], allowedZones: config.allowedZones }),
+    ...serveZones(zones, { fallthrough: [], allowedZones: config.zones }),
     close: pollEvery(ports, reloadMs, scan),
   }
 }
@@ -128,7 +129,7 @@ function listZoneFiles(config: AutoConfig, ports: Ports): Map<Name, string> {
 }
 
 /** Reports whether a file is really gone. A file is also missing from the listing while its directory is unreadable. */
-function isFileGone(path: string, ports: Ports): boolean {
+function isAbsent(path: string, ports: Ports): boolean {
   // If the I/O implementation cannot say why a read failed, trust the listing.
   if (ports.fileError === undefined) return true
   // `fileError` describes the last read of a path, so the file is read first.
@@ -139,9 +140,9 @@ function isFileGone(path: string, ports: Ports): boolean {
  * Returns the zone name for a file, or `undefined` if the file name does not match or the zone is outside the plugin's
  * zones.
  */
-function zoneNameOf(path: string, { fileNamePattern, zoneNameTemplate, allowedZones }: AutoConfig): Name | undefined {
-  const match = fileNamePattern.exec(path.slice(path.lastIndexOf('/') + 1))
+function zoneNameOf(path: string, { pattern, template, zones }: AutoConfig): Name | undefined {
+  const match = pattern.exec(path.slice(path.lastIndexOf('/') + 1))
   if (match === undefined) return undefined
-  const [name] = parseZones(substituteGroups(zoneNameTemplate, match)) ?? []
-  return name !== undefined && allowedZones.some((zone) => isUnder(zone, name)) ? name : undefined
+  const [name] = parseZones(fillGroups(template, match)) ?? []
+  return name !== undefined && zones.some((zone) => isUnder(zone, name)) ? name : undefined
 }

@@ -1,5 +1,6 @@
 // The `file` plugin: answers from the zone files that the Corefile names, and reloads them when they change.
 
+import { oneOrMoreArguments } from '../../chain/arity.ts'
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
@@ -7,14 +8,14 @@ import type { Name } from '../../message/name.ts'
 import { drop } from '../../message/outcome.ts'
 import { opcode } from '../../message/record-types.ts'
 import { pollEvery } from '../shared/poll-every.ts'
-import { fallthroughZones, pathAtRoot, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
+import { fallthroughZones, pathAtRoot, zonesOrBlock } from '../shared/zone-arguments.ts'
 import {
-  createServedZone,
-  createZonesPlugin,
   defaultReloadMs,
-  loadZoneIfChanged,
-  parseReloadInterval,
+  loadZone,
+  reloadInterval,
   type ServedZone,
+  servedZone,
+  serveZones,
   type ZoneSource,
   zoneFileProperties,
 } from './served-zones.ts'
@@ -29,7 +30,7 @@ export const file: PluginDefinition<FileConfig> = definePlugin({
   name: 'file',
   summary: 'Answers names from RFC 1035 zone files.',
   syntax: 'FILE [ZONES...]',
-  args: { min: 1, max: Number.POSITIVE_INFINITY },
+  args: oneOrMoreArguments,
   properties: {
     ...zoneFileProperties,
     // `min` and `max` bound the number of arguments. A `max` of 99 is in effect no limit.
@@ -47,7 +48,7 @@ export const file: PluginDefinition<FileConfig> = definePlugin({
     },
   },
   configure: configureFile,
-  create: (config, ports) => createFilePlugin(config, ports),
+  create: (config, ports) => createFile(config, ports),
 })
 
 function configureFile(input: ConfigureInput): FileConfig {
@@ -58,36 +59,35 @@ function configureFile(input: ConfigureInput): FileConfig {
   let fallthrough: readonly Name[] = []
   const sources = input.directives.map(({ args, block = [] }) => {
     const [path, ...zones] = args
-    reloadMs = parseReloadInterval(input, block, reloadMs)
+    reloadMs = reloadInterval(input, block, reloadMs)
     reloadsByMtime ||= block.some(({ name }) => name.text === 'reload_by_mtime')
     for (const line of block) if (line.name.text === 'fallthrough') fallthrough = fallthroughZones(line)
     const source = { path: pathAtRoot(input.block.root, path?.text ?? ''), reloadMs, reloadsByMtime }
-    return { ...source, zones: zonesOrBlockDefault(input, zones) }
+    return { ...source, zones: zonesOrBlock(input, zones) }
   })
   return { sources, fallthrough }
 }
 
-function createFilePlugin({ sources, fallthrough }: FileConfig, ports: Ports): Plugin {
+function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin {
   const zones = new Map<Name, ServedZone>()
   for (const source of sources) {
-    for (const zone of source.zones) zones.set(zone, createServedZone(source))
+    for (const zone of source.zones) zones.set(zone, servedZone(source))
   }
   // Loads each zone whose file is new or has changed. The result has an error message or `undefined` for each zone.
-  const loadChangedZones = (): (string | undefined)[] =>
-    [...zones].map(([name, zone]) => loadZoneIfChanged(name, zone, ports))
-  const startError = loadChangedZones().find((error) => error !== undefined)
+  const load = (): (string | undefined)[] => [...zones].map(([name, zone]) => loadZone(name, zone, ports))
+  const startError = load().find((error) => error !== undefined)
   // One timer polls all zones, even those with `reload 0`, at the shortest interval above 0. If there is no such
   // interval, `Math.min` returns infinity, for which `pollEvery` starts no timer.
   const reloadMs = Math.min(...sources.map((source) => source.reloadMs).filter((ms) => ms > 0))
   const poll = (): void => {
-    for (const error of loadChangedZones()) if (error !== undefined) ports.log('error', `plugin/file: ${error}`)
+    for (const error of load()) if (error !== undefined) ports.log('error', `plugin/file: ${error}`)
   }
-  const zonesPlugin = createZonesPlugin(zones, { fallthrough })
+  const served = serveZones(zones, { fallthrough })
   return {
-    ...zonesPlugin,
+    ...served,
     handle(query, context) {
-      const outcome = zonesPlugin.handle?.(query, context)
-      // `handle` is optional in the `Plugin` type, but `createZonesPlugin` always defines it.
+      const outcome = served.handle?.(query, context)
+      // `handle` is optional in the `Plugin` type, but `serveZones` always defines it.
       if (outcome === undefined) return drop
       const isReply = !(outcome instanceof Promise) && outcome.kind === 'reply'
       // Discard the reply to a NOTIFY, as CoreDNS's file plugin does: NOTIFY is for secondary zones, which are not

@@ -6,17 +6,16 @@ import type { Plugin } from '../../chain/plugin.ts'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import type { Directive } from '../../corefile/directive.ts'
-import { foldName, longestMatchingZone, type Name } from '../../message/name.ts'
-import { failOutcome, next, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
-import { exceedsCnameLimit, queryForCnameTarget } from '../../message/query.ts'
+import { foldName, longestZone, type Name } from '../../message/name.ts'
+import { failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
+import { followingAlias, hasTooManyAliases } from '../../message/query.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply } from '../../message/reply.ts'
+import { decodeZoneText } from '../../zone/split-zone-text.ts'
 import { parseZoneFile, type ZoneData, zoneSerial } from '../../zone/zone-data.ts'
-import { decodeZoneText } from '../../zone/zone-escapes.ts'
 import { lookupZoneData, type ZoneResult } from '../../zone/zone-lookup.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
-import { parseDurationOrError } from '../shared/number-arguments.ts'
-import { fallsThrough } from '../shared/zone-arguments.ts'
+import { fallsThrough, parseDurationOrError } from '../shared/zone-arguments.ts'
 
 /** How often zone files are checked for changes if the Corefile has no `reload` line. */
 export const defaultReloadMs = 60_000
@@ -46,16 +45,16 @@ export interface ServedZone {
   readonly source: ZoneSource
   data: ZoneData | undefined
   /** Reads the zone file and those that it includes, and detects when one of them has changed. */
-  readonly trackedFile: FollowedFile
+  readonly file: FollowedFile
 }
 
 /** Creates a zone that has not been loaded yet. */
-export function createServedZone(source: ZoneSource): ServedZone {
-  return { source, data: undefined, trackedFile: new FollowedFile() }
+export function servedZone(source: ZoneSource): ServedZone {
+  return { source, data: undefined, file: new FollowedFile() }
 }
 
 /** Returns the interval of the last `reload` line, or `defaultMs` if there is none. */
-export function parseReloadInterval(input: ConfigureInput, lines: readonly Directive[], defaultMs: number): number {
+export function reloadInterval(input: ConfigureInput, lines: readonly Directive[], defaultMs: number): number {
   const line = lines.filter(({ name }) => name.text === 'reload').pop()
   if (line === undefined) return defaultMs
   const [token] = line.args
@@ -76,23 +75,23 @@ export function parseReloadInterval(input: ConfigureInput, lines: readonly Direc
  * and reloading is disabled. The previous data is kept after a failure, and also if the serial is unchanged and
  * `reloadsByMtime` is off.
  */
-export function loadZoneIfChanged(name: Name, zone: ServedZone, ports: Ports): string | undefined {
+export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | undefined {
   const { path, reloadMs, reloadsByMtime } = zone.source
-  const { trackedFile } = zone
+  const { file } = zone
   // Skip the load if neither the zone file nor a file that it includes has changed.
-  if (!trackedFile.beginLoad(ports)) return undefined
-  const read = (filePath: string): string | undefined => trackedFile.read(ports, filePath, decodeZoneText)
+  if (!file.beginLoad(ports)) return undefined
+  const read = (filePath: string): string | undefined => file.read(ports, filePath, decodeZoneText)
   const text = read(path)
   if (text === undefined) {
     // COMPAT: an unreadable file prevents startup only if reloading is disabled (CoreDNS plugin/file).
-    if (reloadMs === 0) return `plugin/file: ${trackedFile.error}`
-    ports.log('warning', `plugin/file: Failed to open "${trackedFile.error}": trying again in ${reloadMs / 1000}s`)
+    if (reloadMs === 0) return `plugin/file: ${file.error}`
+    ports.log('warning', `plugin/file: Failed to open "${file.error}": trying again in ${reloadMs / 1000}s`)
     return undefined
   }
   const parsed = parseZoneFile(text, path, name, read)
   if ('error' in parsed) {
     // Count a failed reload in the metrics.
-    if (zone.data !== undefined) trackedFile.markLoadFailed(ports)
+    if (zone.data !== undefined) file.fail(ports)
     return parsed.error
   }
   const hasNewSerial = zone.data === undefined || zoneSerial(zone.data) !== zoneSerial(parsed.zone)
@@ -105,8 +104,8 @@ export function loadZoneIfChanged(name: Name, zone: ServedZone, ports: Ports): s
   return undefined
 }
 
-/** Options of `createZonesPlugin`. */
-export interface ZonesPluginOptions {
+/** Options of `serveZones`. */
+export interface ServeZonesOptions {
   /** The zones in which a query for a nonexistent name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
   /** If set, queries outside these zones go to the next plugin. */
@@ -116,35 +115,35 @@ export interface ZonesPluginOptions {
 /**
  * Returns a plugin that answers queries and transfers from `zones`. The caller may add and remove zones at any time.
  */
-export function createZonesPlugin(
+export function serveZones(
   zones: ReadonlyMap<Name, ServedZone>,
-  { fallthrough, allowedZones }: ZonesPluginOptions,
+  { fallthrough, allowedZones }: ServeZonesOptions,
 ): Plugin {
   return {
     handle(query, context) {
       const name = foldName(query.name)
-      if (allowedZones !== undefined && longestMatchingZone(allowedZones, name) === undefined) return next
-      const zoneName = longestMatchingZone([...zones.keys()], name)
+      if (allowedZones !== undefined && longestZone(allowedZones, name) === undefined) return next
+      const zoneName = longestZone([...zones.keys()], name)
       const zone = zoneName === undefined ? undefined : zones.get(zoneName)
       // COMPAT: the last plugin of a chain answers REFUSED for names outside its zones (CoreDNS plugin/file and
       // plugin/auto).
-      if (zone === undefined) return context.hasNext ? next : failOutcome(rcode.REFUSED)
-      if (zone.data === undefined) return failOutcome(rcode.SERVFAIL)
+      if (zone === undefined) return context.hasNext ? next : failed(rcode.REFUSED)
+      if (zone.data === undefined) return failed(rcode.SERVFAIL)
       // Transfers are served by the `transfer` plugin, which calls the `transfer` method below.
-      if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failOutcome(rcode.REFUSED)
+      if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failed(rcode.REFUSED)
       // A query that arose from following too many CNAMEs fails, unless it asks for the zone's own SOA or NS records.
       const asksForApexSoaOrNs = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
-      if (!asksForApexSoaOrNs && exceedsCnameLimit(query)) return failOutcome(rcode.SERVFAIL)
-      const lookupViaServer = (target: Name) => context.lookup(queryForCnameTarget(query, target))
+      if (!asksForApexSoaOrNs && hasTooManyAliases(query)) return failed(rcode.SERVFAIL)
+      const lookupExternal = (target: Name) => context.lookup(followingAlias(query, target))
       const dnssecOk = query.edns?.dnssecOk ?? false
-      const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, lookupViaServer }
-      return whenResolved(lookupZoneData(zoneQuery, name), (result) => outcomeOf(result, fallthrough, name))
+      const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, external: lookupExternal }
+      return whenReady(lookupZoneData(zoneQuery, name), (result) => outcomeOf(result, fallthrough, name))
     },
     transfer(zoneName) {
       const data = zones.get(zoneName)?.data
       if (data === undefined) return undefined
       const apex = [data.soa, ...data.soaSignatures, ...data.apexNs, ...data.apexNsSignatures]
-      return [...apex, ...data.sortedOwners.flatMap((owner) => data.recordsByOwner.get(owner) ?? [])]
+      return [...apex, ...data.sortedOwners.flatMap((owner) => data.records.get(owner) ?? [])]
     },
   }
 }
@@ -155,17 +154,10 @@ function outcomeOf(result: ZoneResult, fallthrough: readonly Name[], name: Name)
   // that only has names below it. It does not apply to a `nodata` result.
   const mayFallThrough = isEmpty && (result.kind === 'nxdomain' || result.kind === 'success')
   if (mayFallThrough && fallsThrough(fallthrough, name)) return next
-  if (result.kind === 'servfail' && isEmpty) return failOutcome(rcode.SERVFAIL)
+  if (result.kind === 'servfail' && isEmpty) return failed(rcode.SERVFAIL)
   const { answer, authority, additional } = result
   const isReferral = result.kind === 'delegation' && isEmpty
-  return replyOutcome({
-    ...emptyReply,
-    rcode: rcodeOf(result),
-    authoritative: !isReferral,
-    answer,
-    authority,
-    additional,
-  })
+  return replied({ ...emptyReply, rcode: rcodeOf(result), authoritative: !isReferral, answer, authority, additional })
 }
 
 function rcodeOf({ kind }: ZoneResult): number {

@@ -1,20 +1,19 @@
-// Parses the `forward` directive, for forward.ts (CoreDNS plugin/forward/setup.go).
+// Parses the `forward` directive and its upstream addresses, for forward.ts (CoreDNS plugin/forward/setup.go).
 // The syntax is `forward FROM TO... { PROPERTIES }`. `input.fail` rejects the Corefile, and `input.failPlain` does so
 // without a file position. Neither throws, so parsing continues with a default. COMPAT marks behaviour that exists only
 // to match CoreDNS.
 
 import { printGoDuration } from '@kubewire/kube-model'
-import type { ConfigureInput } from '../../chain/plugin-definition.ts'
-import type { ExchangeOptions } from '../../chain/ports.ts'
+import { noArguments, oneArgument, oneOrMoreArguments } from '../../chain/arity.ts'
+import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
+import type { ExchangeOptions, Upstream } from '../../chain/ports.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
 import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import { parseRcodeMnemonic } from '../shared/mnemonics.ts'
-import { parseIntegerOrError, readDurationArgument, readIntegerArgument } from '../shared/number-arguments.ts'
-import { pathAtRoot } from '../shared/zone-arguments.ts'
-import { parseUpstream, upstreamHostNameOf } from './upstream-address.ts'
+import { durationArgument, integerArgument, parseIntegerOrError, pathAtRoot } from '../shared/zone-arguments.ts'
 
 /** How the next upstream is chosen. */
 export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'
@@ -60,8 +59,90 @@ export interface ForwardConfig {
   readonly method: 'GET' | 'POST'
 }
 
+/**
+ * The properties of a `forward` block, with their minimum and maximum number of arguments. With
+ * `readsExtraArgumentAsProperty`, an extra argument is reported as an unknown property, as in CoreDNS.
+ */
+export const forwardProperties: { readonly [name: string]: PropertySpec } = {
+  except: { ...oneOrMoreArguments, syntax: 'ZONES...', summary: 'Names that are not forwarded.' },
+  force_tcp: { ...noArguments, syntax: '', summary: 'Always uses TCP to the upstream.' },
+  prefer_udp: { ...noArguments, syntax: '', summary: 'Tries UDP first, even for queries received over TCP.' },
+  expire: { ...oneArgument, syntax: 'DURATION', summary: 'Idle time after which a connection is closed, default 10s.' },
+  max_age: { ...oneArgument, syntax: 'DURATION', summary: 'Age after which a connection is no longer reused.' },
+  max_fails: {
+    ...oneArgument,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'N',
+    summary: 'Failed health checks in a row before an upstream is unhealthy, default 2.',
+  },
+  max_connect_attempts: {
+    ...oneArgument,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'N',
+    summary: 'Attempts for one query, default two per upstream.',
+  },
+  max_idle_conns: {
+    ...oneArgument,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'N',
+    summary: 'Idle connections kept, 0 without limit.',
+  },
+  read_timeout: {
+    ...oneArgument,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'DURATION',
+    summary: 'Timeout for one upstream response, default 2s.',
+  },
+  tls: { min: 0, max: 3, syntax: '[CERT KEY [CA]]', summary: 'TLS to upstreams with tls://.' },
+  tls_servername: {
+    ...oneArgument,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'NAME',
+    summary: 'Name in the certificate of the upstream.',
+  },
+  policy: { ...oneArgument, syntax: 'random|round_robin|sequential', summary: 'Order of upstreams.' },
+  health_check: {
+    min: 1,
+    max: 4,
+    syntax: 'DURATION [no_rec] [domain NAME]',
+    summary: 'Interval of health checks, default 0.5s.',
+  },
+  max_concurrent: {
+    ...oneArgument,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'N',
+    summary: 'Maximum concurrent queries; further ones get REFUSED.',
+  },
+  next: {
+    ...oneOrMoreArguments,
+    syntax: 'RCODE...',
+    summary: 'Response codes that pass the query to the next forward directive.',
+  },
+  next_on_nodata: { ...noArguments, syntax: '', summary: 'NODATA passes the query to the next forward directive.' },
+  failfast_all_unhealthy_upstreams: {
+    ...noArguments,
+    syntax: '',
+    summary: 'Answers SERVFAIL immediately when all upstreams are unhealthy.',
+  },
+  failover: {
+    ...oneOrMoreArguments,
+    syntax: 'RCODE...',
+    summary: 'Response codes after which the next upstream is tried.',
+  },
+  resolver: { ...oneOrMoreArguments, syntax: 'IP...', summary: 'Servers that resolve host names of upstreams.' },
+  source_address: {
+    ...oneArgument,
+    readsExtraArgumentAsProperty: true,
+    syntax: 'IP',
+    summary: 'Address queries are sent from.',
+  },
+  doh_method: { ...oneArgument, syntax: 'GET|POST', summary: 'HTTP method for https:// upstreams.' },
+}
+
 /** The maximum number of upstreams in one directive. */
 const maxUpstreams = 15
+
+const defaultPorts = { dns: 53, tls: 853, https: 443 }
 
 /** Returns an input whose `fail` omits the file position. */
 function withoutPositions(input: ConfigureInput): ConfigureInput {
@@ -77,52 +158,92 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
   const zones = parseZones(from?.text ?? '')
   if (zones === undefined || zones[0] === undefined) input.fail(`unable to normalize '${from?.text}'`, directive.end)
   if (to.length > maxUpstreams) input.fail(`more than ${maxUpstreams} TOs configured: ${to.length}`, directive.end)
-  const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
   // The first argument of a property. If the property is repeated, the last line wins.
-  const firstArgumentOf = (name: string): DirectiveToken | undefined => linesNamed(name).pop()?.args[0]
-  const tlsPaths = linesNamed('tls')
+  const arg = (name: string): DirectiveToken | undefined => lines(name).pop()?.args[0]
+  const tlsPaths = lines('tls')
     .pop()
     ?.args.map(({ text }) => pathAtRoot(input.block.root, text))
-  const attempts = parseUint32(input, firstArgumentOf('max_connect_attempts'))
-  const tlsServerName = firstArgumentOf('tls_servername')?.text
-  const sourceAddress = firstArgumentOf('source_address')?.text
+  const attempts = unsignedInteger(input, arg('max_connect_attempts'))
+  const tlsServerName = arg('tls_servername')?.text
+  const sourceAddress = arg('source_address')?.text
   if (sourceAddress !== undefined && parseGoIp(sourceAddress) === undefined) {
-    inputWithPosition.fail(`invalid IP address: ${sourceAddress}`, firstArgumentOf('source_address') ?? directive.end)
+    inputWithPosition.fail(`invalid IP address: ${sourceAddress}`, arg('source_address') ?? directive.end)
   }
-  const expireMs = parseNonNegativeDuration(input, firstArgumentOf('expire'), 'expire') ?? 10_000
-  const maxAgeMs = parseNonNegativeDuration(input, firstArgumentOf('max_age'), 'max_age') ?? 0
+  const expireMs = nonNegativeDuration(input, arg('expire'), 'expire') ?? 10_000
+  const maxAgeMs = nonNegativeDuration(input, arg('max_age'), 'max_age') ?? 0
   if (maxAgeMs > 0 && maxAgeMs < expireMs) {
     const [age, expire] = [maxAgeMs, expireMs].map(printGoDuration)
     input.fail(`max_age (${age}) must not be less than expire (${expire})`, directive.end)
   }
-  const rcodes = (name: string): number[] =>
-    linesNamed(name).flatMap((line) => line.args.flatMap((a) => parseRcode(input, a)))
+  const rcodes = (name: string): number[] => lines(name).flatMap((line) => line.args.flatMap((a) => rcodeOf(input, a)))
   return {
     from: zones?.[0] ?? '.',
-    except: linesNamed('except').flatMap((line) => line.args.flatMap((a) => parseZones(a.text) ?? [])),
+    except: lines('except').flatMap((line) => line.args.flatMap((a) => parseZones(a.text) ?? [])),
     to: to.map((token) => token.text),
     root: input.block.root,
-    forceTcp: linesNamed('force_tcp').length > 0,
-    preferUdp: linesNamed('prefer_udp').length > 0,
+    forceTcp: lines('force_tcp').length > 0,
+    preferUdp: lines('prefer_udp').length > 0,
     expireMs,
     maxAgeMs,
-    maxFails: parseUint32(input, firstArgumentOf('max_fails')) ?? 2,
+    maxFails: unsignedInteger(input, arg('max_fails')) ?? 2,
     ...(attempts === undefined ? {} : { maxConnectAttempts: attempts }),
-    maxIdle: parseNonNegativeInteger(input, firstArgumentOf('max_idle_conns'), 'max_idle_conns') ?? 0,
-    readTimeoutMs: parseReadTimeout(input, firstArgumentOf('read_timeout')),
+    maxIdle: nonNegativeInteger(input, arg('max_idle_conns'), 'max_idle_conns') ?? 0,
+    readTimeoutMs: readTimeoutOf(input, arg('read_timeout')),
     ...(tlsPaths === undefined ? {} : { tls: tlsFiles(tlsPaths) }),
     ...(tlsServerName === undefined ? {} : { tlsServerName }),
-    policy: parsePolicy(inputWithPosition, firstArgumentOf('policy')),
-    healthCheck: parseHealthCheck(inputWithPosition, linesNamed('health_check').pop()),
-    maxConcurrent: parseNonNegativeInteger(input, firstArgumentOf('max_concurrent'), 'max_concurrent') ?? 0,
+    policy: policyOf(inputWithPosition, arg('policy')),
+    healthCheck: healthCheckOf(inputWithPosition, lines('health_check').pop()),
+    maxConcurrent: nonNegativeInteger(input, arg('max_concurrent'), 'max_concurrent') ?? 0,
     nextRcodes: rcodes('next'),
-    nextOnNodata: linesNamed('next_on_nodata').length > 0,
-    failsFast: linesNamed('failfast_all_unhealthy_upstreams').length > 0,
-    failoverRcodes: checkFailoverRcodes(input, rcodes('failover')),
-    resolvers: linesNamed('resolver').flatMap((line) => line.args.map((a) => parseResolver(input, a))),
+    nextOnNodata: lines('next_on_nodata').length > 0,
+    failsFast: lines('failfast_all_unhealthy_upstreams').length > 0,
+    failoverRcodes: failoverOf(input, rcodes('failover')),
+    resolvers: lines('resolver').flatMap((line) => line.args.map((a) => resolverOf(input, a))),
     ...(sourceAddress === undefined ? {} : { sourceAddress }),
-    method: parseDohMethod(input, firstArgumentOf('doh_method')),
+    method: methodOf(input, arg('doh_method')),
   }
+}
+
+/**
+ * Parses a TO argument that is an IP address with an optional scheme and port. Returns `undefined` for anything else,
+ * such as a file or a host name.
+ */
+export function parseUpstream(text: string): Upstream | undefined {
+  // A TLS server name follows a `%`, before the port and any closing bracket. Move it to the end, so that the address
+  // and port can be parsed together: `[::1%dns.example]:853` becomes `[::1]:853%dns.example`.
+  const reordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
+  // `[SCHEME://]HOST[:PORT][%SERVER_NAME]`
+  const [, scheme = 'dns', hostAndPort = '', serverName] =
+    /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(reordered) ?? []
+  if (scheme !== 'dns' && scheme !== 'tls' && scheme !== 'https') return undefined
+  const { host, portText } = splitHostAndPort(hostAndPort)
+  const address = parseGoIp(host)
+  if (address === undefined) return undefined
+  const port = portText === undefined ? defaultPorts[scheme] : Number(portText)
+  return { transport: scheme, address, port, ...(serverName === undefined ? {} : { serverName }) }
+}
+
+/** Splits `[IPV6]:PORT` or `IPV4:PORT`. The port is optional, and an IPv6 address without brackets cannot have one. */
+function splitHostAndPort(text: string): { host: string; portText: string | undefined } {
+  const match = /^\[([0-9a-fA-F:.]+)\](?::([0-9]+))?$/.exec(text) ?? /^([0-9.]+)(?::([0-9]+))?$/.exec(text)
+  return { host: match?.[1] ?? text, portText: match?.[2] }
+}
+
+/** Returns the host name in a TO argument, or `undefined` for an IP address or other text, such as an absolute path. */
+export function upstreamHost(to: string): string | undefined {
+  const host = /^(?:[a-z0-9]+:\/\/)?([A-Za-z0-9_.-]+)(?::[0-9]+)?(?:%[^%]+)?$/.exec(to)?.[1]
+  return host === undefined || parseUpstream(to) !== undefined ? undefined : host
+}
+
+/**
+ * Returns the upstream for a TO argument whose `host` resolved to `address`. For TLS and HTTPS, `serverName` is the
+ * name to verify in the certificate, unless the argument has its own `%SERVER_NAME`.
+ */
+export function upstreamAt(to: string, host: string, address: string, serverName: string): Upstream | undefined {
+  const literal = address.includes(':') ? `[${address}]` : address
+  const upstream = parseUpstream(to.replace(host, literal))
+  return upstream === undefined || upstream.transport === 'dns' ? upstream : { serverName, ...upstream }
 }
 
 /**
@@ -130,7 +251,7 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
  * use.
  */
 export function forwardHosts({ to, resolvers }: ForwardConfig): { host: string; resolvers: readonly string[] }[] {
-  const hosts = to.map(upstreamHostNameOf).filter((host) => host !== undefined)
+  const hosts = to.map(upstreamHost).filter((host) => host !== undefined)
   return hosts.map((host) => ({ host, resolvers }))
 }
 
@@ -141,98 +262,91 @@ function tlsFiles([first, second, third]: readonly string[]): NonNullable<Forwar
   return third === undefined ? { cert: first, key: second } : { cert: first, key: second, ca: third }
 }
 
-function checkFailoverRcodes(input: ConfigureInput, codes: readonly number[]): readonly number[] {
+function failoverOf(input: ConfigureInput, codes: readonly number[]): readonly number[] {
   if (codes.includes(rcode.NOERROR)) input.failPlain('NoError cannot be used in failover')
   return codes
 }
 
-function parseResolver(input: ConfigureInput, token: DirectiveToken): string {
+function resolverOf(input: ConfigureInput, token: DirectiveToken): string {
   if (parseUpstream(token.text) === undefined) {
     input.fail(`resolver must be an IP address or IP:port: ${JSON.stringify(token.text)}`, token)
   }
   return token.text
 }
 
-function parseDohMethod(input: ConfigureInput, token: DirectiveToken | undefined): 'GET' | 'POST' {
+function methodOf(input: ConfigureInput, token: DirectiveToken | undefined): 'GET' | 'POST' {
   if (token !== undefined && token.text !== 'GET' && token.text !== 'POST') {
     input.fail('doh_method must be either POST or GET', token)
   }
   return token?.text === 'GET' ? 'GET' : 'POST'
 }
 
-function parsePolicy(inputWithPosition: ConfigureInput, token: DirectiveToken | undefined): ForwardPolicy {
+function policyOf(input: ConfigureInput, token: DirectiveToken | undefined): ForwardPolicy {
   const text = token?.text ?? 'random'
   if (text === 'random' || text === 'round_robin' || text === 'sequential') return text
-  if (token !== undefined) inputWithPosition.fail(`unknown policy '${text}'`, token)
+  if (token !== undefined) input.fail(`unknown policy '${text}'`, token)
   return 'random'
 }
 
 /** Parses `health_check DURATION [no_rec] [domain NAME]`. */
-function parseHealthCheck(
-  inputWithPosition: ConfigureInput,
-  line: Directive | undefined,
-): ForwardConfig['healthCheck'] {
+function healthCheckOf(inputWithPosition: ConfigureInput, line: Directive | undefined): ForwardConfig['healthCheck'] {
   const input = withoutPositions(inputWithPosition)
   const [interval, ...options] = line?.args ?? []
   let recursionDesired = true
   let domain: Name = '.'
   for (let option = options.shift(); option !== undefined; option = options.shift()) {
     if (option.text === 'no_rec') recursionDesired = false
-    else if (option.text === 'domain') domain = parseHealthCheckDomain(inputWithPosition, option, options.shift())
+    else if (option.text === 'domain') domain = domainOf(inputWithPosition, option, options.shift())
     else input.failPlain(`health_check: unknown option ${option.text}`)
   }
-  const intervalMs = parseNonNegativeDuration(input, interval, 'health_check') ?? 500
+  const intervalMs = nonNegativeDuration(input, interval, 'health_check') ?? 500
   return { intervalMs, recursionDesired, domain }
 }
 
-function parseHealthCheckDomain(
-  inputWithPosition: ConfigureInput,
-  keyword: DirectiveToken,
-  name: DirectiveToken | undefined,
-): Name {
+function domainOf(input: ConfigureInput, keyword: DirectiveToken, name: DirectiveToken | undefined): Name {
   if (name === undefined) {
-    inputWithPosition.fail("Wrong argument count or unexpected line ending after 'domain'", keyword)
+    input.fail("Wrong argument count or unexpected line ending after 'domain'", keyword)
     return '.'
   }
   const zone = parseZones(name.text)?.[0]
-  if (zone === undefined) inputWithPosition.failPlain(`health_check: invalid domain name ${name.text}`)
+  if (zone === undefined) input.failPlain(`health_check: invalid domain name ${name.text}`)
   return zone ?? '.'
 }
 
-function parseReadTimeout(input: ConfigureInput, token: DirectiveToken | undefined): number {
-  const ms = readDurationArgument(input, token) ?? 2000
+function readTimeoutOf(input: ConfigureInput, token: DirectiveToken | undefined): number {
+  const ms = durationArgument(input, token) ?? 2000
   if (ms <= 0) input.failPlain(`read_timeout must be positive: ${printGoDuration(ms)}`)
   return ms
 }
 
-function parseRcode(input: ConfigureInput, token: DirectiveToken): number[] {
+function rcodeOf(input: ConfigureInput, token: DirectiveToken): number[] {
   const code = parseRcodeMnemonic(token.text.toUpperCase())
   if (code === undefined) input.fail(`${token.text} is not a valid rcode`, token)
   return code === undefined ? [] : [code]
 }
 
-function parseNonNegativeDuration(
+function nonNegativeDuration(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
   name: string,
 ): number | undefined {
-  const ms = readDurationArgument(input, token)
+  const ms = durationArgument(input, token)
   if (ms !== undefined && ms < 0 && token !== undefined) input.fail(`${name} can't be negative: ${token.text}`, token)
   return ms
 }
 
-function parseNonNegativeInteger(
+function nonNegativeInteger(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
   name: string,
 ): number | undefined {
-  const value = readIntegerArgument(input, token)
+  const value = integerArgument(input, token)
   if (value !== undefined && value < 0 && token !== undefined) input.fail(`${name} can't be negative: ${value}`, token)
   return value
 }
 
-/** Parses a 32-bit unsigned integer. Unlike `parseNonNegativeInteger`, it fails with the message of Go's ParseUint. */
-function parseUint32(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
+/** Parses a 32-bit unsigned integer. Unlike `nonNegativeInteger`, it fails with the message of Go's ParseUint. */
+function unsignedInteger(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const parsed = parseIntegerOrError(token.text, 'ParseUint', 32)
   if (typeof parsed === 'number') return parsed

@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from 'vitest'
 import type { Ports } from '../../chain/ports.ts'
-import { ByteBudget } from '../../limits/byte-budget.ts'
+import { ByteBudget } from '../../limits/memory-limits.ts'
 import type { Query } from '../../message/query.ts'
 import { emptyReply } from '../../message/reply.ts'
 import { queryServer, testServer } from '../../testing/ask-corefile.ts'

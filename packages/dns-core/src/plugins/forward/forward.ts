@@ -2,35 +2,41 @@
 // matches a query, and enforces `max_concurrent`. It opens no sockets: `ports` is the interface through which a plugin
 // does all I/O, and the daemon implements `ports.exchange`.
 
+import { unlimited } from '../../chain/arity.ts'
 import type { Context, Plugin } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { ExchangeOptions, Ports, Upstream } from '../../chain/ports.ts'
-import { foldName, isUnder, longestMatchingZone } from '../../message/name.ts'
-import { type Eventually, failOutcome, next, type Outcome, replyOutcome } from '../../message/outcome.ts'
+import { foldName, isUnder, longestZone } from '../../message/name.ts'
+import { type Eventually, failed, next, type Outcome, replied } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { rcode } from '../../message/record-types.ts'
 import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
 import { nameserversOf } from '../shared/resolv-conf.ts'
 import { pathAtRoot } from '../shared/zone-arguments.ts'
-import { configureForward, type ForwardConfig } from './forward-config.ts'
-import { forwardProperties } from './forward-properties.ts'
-import { queryDeadlineMs, type UpstreamAttempt } from './query-upstreams.ts'
+import {
+  configureForward,
+  type ForwardConfig,
+  forwardProperties,
+  parseUpstream,
+  upstreamAt,
+  upstreamHost,
+} from './forward-config.ts'
+import { queryDeadlineMs } from './query-upstreams.ts'
 import { SharedExchanges } from './shared-exchanges.ts'
-import { buildResolvedUpstream, parseUpstream, upstreamHostNameOf } from './upstream-address.ts'
-import { createMonitoredUpstream } from './upstream-health.ts'
+import { createUpstreamHealth } from './upstream-health.ts'
 
 export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin({
   name: 'forward',
   summary: 'Forwards queries to upstream resolvers.',
   syntax: 'FROM TO...',
-  args: { min: 2, max: Number.POSITIVE_INFINITY },
+  args: { min: 2, max: unlimited },
   properties: forwardProperties,
   configure: (input) => input.directives.map((directive) => configureForward(input, directive)),
   create(configs, ports) {
     const forwarders = configs.map((config) => createForwarder(config, ports))
     return {
-      handle: (query, context) => forwardByFirstMatch(forwarders, 0, query, context),
+      handle: (query, context) => forwardThrough(forwarders, 0, query, context),
       close() {
         for (const forwarder of forwarders) forwarder.close()
       },
@@ -55,10 +61,10 @@ interface Forwarder {
 }
 
 function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
-  const resolved = config.to.map((to) => resolveUpstreams(to, config, ports))
+  const resolved = config.to.map((to) => resolveTo(to, config, ports))
   const upstreams = resolved
     .flatMap((resolution) => ('error' in resolution ? [] : resolution.upstreams))
-    .map((upstream) => createMonitoredUpstream(upstream, config, ports, baseExchangeOptions(config)))
+    .map((upstream) => createUpstreamHealth(upstream, config, ports, exchangeOptions(config)))
   const close = (): void => {
     for (const upstream of upstreams) upstream.close()
   }
@@ -70,7 +76,7 @@ function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
 }
 
 /** Resolves a TO argument to upstreams. It may be an IP address, a file in resolv.conf format, or a host name. */
-function resolveUpstreams(
+function resolveTo(
   to: string,
   config: ForwardConfig,
   ports: Ports,
@@ -83,21 +89,21 @@ function resolveUpstreams(
   if (scheme === 'grpc' || scheme === 'quic' || scheme === 'https3') {
     return { error: `'${scheme}' is not supported as a destination protocol in forward: ${to}` }
   }
-  const literalUpstream = parseUpstream(to)
-  if (literalUpstream !== undefined) return { upstreams: [literalUpstream] }
+  const direct = parseUpstream(to)
+  if (direct !== undefined) return { upstreams: [direct] }
   const text = ports.readFile(pathAtRoot(config.root, to))
   if (text !== undefined) return { upstreams: nameserversOf(text).flatMap((address) => parseUpstream(address) ?? []) }
-  const host = upstreamHostNameOf(to)
+  const host = upstreamHost(to)
   const addresses = host === undefined ? [] : ports.hostAddresses(host)
   if (host === undefined || addresses.length === 0) {
     return { error: `failed to resolve "${host ?? to}": lookup ${host ?? to}.: no such host` }
   }
   const serverName = config.tlsServerName ?? host
-  return { upstreams: addresses.flatMap((address) => buildResolvedUpstream(to, host, address, serverName) ?? []) }
+  return { upstreams: addresses.flatMap((address) => upstreamAt(to, host, address, serverName) ?? []) }
 }
 
 /** Forwards a query with the first directive, from `index` on, whose zone matches it. */
-function forwardByFirstMatch(
+function forwardThrough(
   forwarders: readonly Forwarder[],
   index: number,
   query: Query,
@@ -108,53 +114,43 @@ function forwardByFirstMatch(
   const { config, ports } = forwarder
   const name = foldName(query.name)
   // `config.from` is the directive's zone. `except` excludes names below it, but never the zone's own name.
-  const isExcepted = name !== config.from && longestMatchingZone(config.except, name) !== undefined
-  if (!isUnder(config.from, name) || isExcepted) return forwardByFirstMatch(forwarders, index + 1, query, context)
+  const isExcepted = name !== config.from && longestZone(config.except, name) !== undefined
+  if (!isUnder(config.from, name) || isExcepted) return forwardThrough(forwarders, index + 1, query, context)
   if (config.maxConcurrent > 0 && forwarder.concurrentQueries >= config.maxConcurrent) {
     ports.metrics.add('coredns_forward_max_concurrent_rejects_total', [])
-    return failOutcome(rcode.REFUSED, `concurrent queries exceeded maximum ${config.maxConcurrent}`)
+    return failed(rcode.REFUSED, `concurrent queries exceeded maximum ${config.maxConcurrent}`)
   }
   forwarder.concurrentQueries++
   return forwarder.exchanges.send(query, context.acceptsEncoded === true).then(
-    (attempt): Eventually<Outcome> => {
+    ({ result, upstream }): Eventually<Outcome> => {
       forwarder.concurrentQueries--
-      const { result, upstream } = attempt
-      if (result.kind !== 'outOfMemory' && upstream !== undefined && hasMetadataLabels(context.metadata))
-        context.metadata.set('forward/upstream', () => upstream.hostPort)
-      const hasNextDirective = index + 1 < forwarders.length
-      if (result.kind === 'reply' && hasNextDirective && passesToNextDirective(config, result.reply))
-        return forwardByFirstMatch(forwarders, index + 1, query, context)
-      return outcomeOfAttempt(forwarder, attempt, query, context)
+      if (result.kind === 'outOfMemory') {
+        ports.metrics.add('kubewire_dns_shed_total', ['query'])
+        return failed(rcode.REFUSED, 'too many queries are waiting for these upstreams to fit in the memory limit')
+      }
+      if (upstream !== undefined && hasMetadataLabels(context.metadata))
+        context.metadata.set('forward/upstream', () => upstream.label)
+      // The upstream's response was for a different question.
+      if (result.kind === 'mismatch') return replied({ ...emptyReply, rcode: rcode.FORMERR })
+      // `unreached` lets the diagnostic command `dns explain` name the upstreams that could not be reached.
+      if (result.kind === 'error')
+        return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
+      if (index + 1 < forwarders.length && passesToNextDirective(config, result.reply)) {
+        return forwardThrough(forwarders, index + 1, query, context)
+      }
+      // Lets the cache store the received bytes without encoding the reply again.
+      context.answeredBy.received = result
+      // To save decoding, the records may stay in wire format if the earlier plugins accept that (`acceptsEncoded`).
+      // The upstream's question must also have the client's letter case, because compressed names in the records point
+      // into the question.
+      const canRelay = context.acceptsEncoded && result.question?.name === query.name
+      return replied(canRelay ? result.reply : withDecodedRecords(result.reply))
     },
     (cause: unknown) => {
       forwarder.concurrentQueries--
       throw cause
     },
   )
-}
-
-/** Converts the upstream's reply, or the reason why there is none, to the plugin's outcome. */
-function outcomeOfAttempt(
-  { config, ports }: Forwarder,
-  { result }: UpstreamAttempt,
-  query: Query,
-  context: Context,
-): Outcome {
-  if (result.kind === 'outOfMemory') {
-    ports.metrics.add('kubewire_dns_shed_total', ['query'])
-    return failOutcome(rcode.REFUSED, 'too many queries are waiting for these upstreams to fit in the memory limit')
-  }
-  // The upstream's response was for a different question.
-  if (result.kind === 'mismatch') return replyOutcome({ ...emptyReply, rcode: rcode.FORMERR })
-  // `unreached` lets the diagnostic command `dns explain` name the upstreams that could not be reached.
-  if (result.kind === 'error') return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
-  // Lets the cache store the received bytes without encoding the reply again.
-  context.answeredBy.received = result
-  // To save decoding, the records may stay in wire format if the earlier plugins accept that (`acceptsEncoded`). The
-  // upstream's question must also have the client's letter case, because compressed names in the records point into the
-  // question.
-  const canRelay = context.acceptsEncoded && result.question?.name === query.name
-  return replyOutcome(canRelay ? result.reply : withDecodedRecords(result.reply))
 }
 
 /** Reports whether the query already has metadata labels, which shows that the `metadata` plugin collects them. */
@@ -169,7 +165,7 @@ function passesToNextDirective(config: ForwardConfig, reply: Reply): boolean {
 }
 
 /** Returns the options that all exchanges of a directive share. Each query overrides `useTcp` and `acceptsEncoded`. */
-function baseExchangeOptions(config: ForwardConfig): ExchangeOptions {
+function exchangeOptions(config: ForwardConfig): ExchangeOptions {
   return {
     useTcp: false,
     acceptsEncoded: false,

@@ -2,7 +2,7 @@
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { ByteBudget } from '../../limits/byte-budget.ts'
+import { ByteBudget } from '../../limits/memory-limits.ts'
 import { emptyReply } from '../../message/reply.ts'
 import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 

@@ -7,14 +7,14 @@ import { foldName } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
 import { shuffle } from '../shared/shuffle.ts'
 import type { ForwardConfig } from './forward-config.ts'
-import type { MonitoredUpstream } from './upstream-health.ts'
+import type { UpstreamHealth } from './upstream-health.ts'
 
 /** The upstreams of one directive. */
 export interface UpstreamGroup {
   readonly config: ForwardConfig
   /** The interface to I/O, used here for the clock, random numbers and metrics. */
   readonly ports: Ports
-  readonly upstreams: readonly MonitoredUpstream[]
+  readonly upstreams: readonly UpstreamHealth[]
   roundRobinCount: number
 }
 
@@ -22,26 +22,26 @@ export interface UpstreamGroup {
  * The result of an attempt, and the upstream that it went to. `mismatch` is a response to a different question (RFC
  * 5452 §9.1). `outOfMemory` means that the memory budget had no room for the query at any upstream.
  */
-export interface UpstreamAttempt {
+export interface Attempt {
   readonly result: ExchangeResult | { readonly kind: 'mismatch' } | { readonly kind: 'outOfMemory' }
-  readonly upstream: MonitoredUpstream | undefined
+  readonly upstream: UpstreamHealth | undefined
 }
 
 /** The time after which no further attempt starts. An attempt that has started still gets its full `read_timeout`. */
 export const queryDeadlineMs = 5000
 /** The number of retries after a reused connection turns out to be closed. These do not count as attempts. */
-const maxStaleConnectionRetries = 3
+const maxStaleRetries = 3
 
 /** The estimated fixed memory of a query that waits for an upstream, including its socket. */
 const pendingQueryBytes = 8192
 /** The estimated extra memory for each EDNS option of that query. */
-const ednsOptionBytes = 256
+const optionBytes = 256
 
 /** The result for a query that did not fit in the memory budget. */
-export const outOfMemoryAttempt: UpstreamAttempt = { result: { kind: 'outOfMemory' }, upstream: undefined }
+export const outOfMemory: Attempt = { result: { kind: 'outOfMemory' }, upstream: undefined }
 
 /** The result if no query was sent. The message is that of CoreDNS, which calls upstreams proxies. */
-const noHealthyUpstreamAttempt: UpstreamAttempt = {
+const noAttempt: Attempt = {
   result: { kind: 'error', error: 'no healthy proxies', isTimeout: false, wasCached: false },
   upstream: undefined,
 }
@@ -61,10 +61,10 @@ export async function queryUpstreams(
   group: UpstreamGroup,
   query: Query,
   acceptsEncoded: boolean,
-  progress: { upstream: MonitoredUpstream | undefined },
-): Promise<UpstreamAttempt> {
+  progress: { upstream: UpstreamHealth | undefined },
+): Promise<Attempt> {
   const { config, ports } = group
-  const upstreams = orderUpstreamsByPolicy(group)
+  const upstreams = orderOf(group)
   const deadlineMs = ports.nowMs() + queryDeadlineMs
   const maxFailedAttempts = maxFailedAttemptsOf(group)
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
@@ -73,15 +73,15 @@ export async function queryUpstreams(
   // These two are reset for each round, which is one pass over all upstreams.
   let downCount = 0
   let outOfMemoryCount = 0
-  const reservedBytes = estimatePendingBytes(query)
-  let lastAttempt = noHealthyUpstreamAttempt
+  // The amount that the query takes from the memory budget while it waits.
+  const reservedBytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
+  let lastAttempt = noAttempt
   for (let i = 0; ports.nowMs() < deadlineMs && failedAttempts < maxFailedAttempts; i++) {
     const positionInRound = i % upstreams.length
     if (positionInRound === 0) {
       // Give up after a whole round in which no upstream could take the query, and at least one lacked memory.
       const noneTookQuery = outOfMemoryCount + downCount >= upstreams.length
-      if (noneTookQuery && outOfMemoryCount > 0)
-        return lastAttempt === noHealthyUpstreamAttempt ? outOfMemoryAttempt : lastAttempt
+      if (noneTookQuery && outOfMemoryCount > 0) return lastAttempt === noAttempt ? outOfMemory : lastAttempt
       downCount = 0
       outOfMemoryCount = 0
     }
@@ -107,13 +107,13 @@ export async function queryUpstreams(
       result = await upstream.exchange(query, useTcp, acceptsEncoded, reservedBytes)
       if (result === undefined) break
       if (result.kind === 'reply') {
-        upstream.recordLatency(result.reply.rcode, ports.nowMs() - startMs)
+        upstream.observe(result.reply.rcode, ports.nowMs() - startMs)
         const retriesOverTcp = !useTcp && result.reply.truncated && config.preferUdp
         if (!retriesOverTcp) break
         useTcp = true
       } else {
         const isStaleConnection = result.wasCached
-        if (!isStaleConnection || staleRetries >= maxStaleConnectionRetries) break
+        if (!isStaleConnection || staleRetries >= maxStaleRetries) break
         staleRetries++
       }
     }
@@ -137,11 +137,6 @@ export async function queryUpstreams(
   return lastAttempt
 }
 
-/** Returns the amount that a query takes from the memory budget while it waits. */
-function estimatePendingBytes({ sizeBytes, edns }: Query): number {
-  return pendingQueryBytes + 2 * sizeBytes + ednsOptionBytes * (edns?.options.length ?? 0)
-}
-
 /** Returns the number of failed exchanges after which a query gives up. `max_connect_attempts 0` means no limit. */
 function maxFailedAttemptsOf({ config, upstreams }: UpstreamGroup): number {
   if (config.maxConnectAttempts === 0) return Number.POSITIVE_INFINITY
@@ -154,7 +149,7 @@ function isSameQuestion(query: Query, question: Pick<Query, 'name' | 'type' | 'c
 }
 
 /** Returns the upstreams in the order in which the directive's `policy` tries them. */
-function orderUpstreamsByPolicy(group: UpstreamGroup): readonly MonitoredUpstream[] {
+function orderOf(group: UpstreamGroup): readonly UpstreamHealth[] {
   const { upstreams, config, ports } = group
   if (upstreams.length < 2 || config.policy === 'sequential') return upstreams
   if (config.policy === 'round_robin') return rotate(upstreams, group.roundRobinCount++ % upstreams.length)
@@ -164,6 +159,6 @@ function orderUpstreamsByPolicy(group: UpstreamGroup): readonly MonitoredUpstrea
   return first === undefined ? [] : [first, ...rest]
 }
 
-function rotate(upstreams: readonly MonitoredUpstream[], start: number): readonly MonitoredUpstream[] {
+function rotate(upstreams: readonly UpstreamHealth[], start: number): readonly UpstreamHealth[] {
   return [...upstreams.slice(start), ...upstreams.slice(0, start)]
 }

@@ -1,13 +1,11 @@
-// Merges identical concurrent queries of the `forward` plugin, so that only the first is sent upstream. An *exchange*
-// in this file is all the work for that first query, including its retries and failover to other upstreams.
-//
-// A query can join an exchange only during its first 100 ms. If there is no reply by then, one more exchange is started
-// for the queries that joined, so that they need not wait for the timeout of a lost packet.
+// Merges identical concurrent queries of the `forward` plugin into one upstream exchange. A query can join an exchange
+// only during its first 100 ms. If there is no reply by then, one more exchange is started for the queries that joined,
+// so that they need not wait for the timeout of a lost packet.
 
 import type { Query } from '../../message/query.ts'
 import { opcode, rrType } from '../../message/record-types.ts'
-import { outOfMemoryAttempt, queryUpstreams, type UpstreamAttempt, type UpstreamGroup } from './query-upstreams.ts'
-import type { MonitoredUpstream } from './upstream-health.ts'
+import { type Attempt, outOfMemory, queryUpstreams, type UpstreamGroup } from './query-upstreams.ts'
+import type { UpstreamHealth } from './upstream-health.ts'
 
 /**
  * How long an exchange can be joined. It is above the usual round trip to an upstream, and below the time after which
@@ -17,17 +15,20 @@ const joinWindowMs = 100
 /** The estimated memory of a query that has joined an exchange. */
 const joinedQueryBytes = 3072
 
-/** One call of `queryUpstreams`. Its result is the reply or error, with the upstream that it came from. */
+/**
+ * One call of `queryUpstreams`, which may try several upstreams. Its result is an `Attempt`: the reply or error, and
+ * the upstream that it came from.
+ */
 interface Exchange {
   readonly startMs: number
   /** The upstream that is currently being queried. `queryUpstreams` sets it. */
-  upstream: MonitoredUpstream | undefined
+  upstream: UpstreamHealth | undefined
   // The next two fields are cleared when the exchange ends, so that their replies can be freed early. Deleting the
   // exchange from its Map is not enough: V8 may keep an old copy of the Map's table until a full garbage collection.
   /** The result for the first query. */
-  firstResult: Promise<UpstreamAttempt> | undefined
+  firstResult: Promise<Attempt> | undefined
   /** The result for the queries that joined: `firstResult`, or the reply of the extra exchange if that comes first. */
-  joinedResult: Promise<UpstreamAttempt> | undefined
+  joinedResult: Promise<Attempt> | undefined
 }
 
 /** The exchanges of one forward directive. */
@@ -44,16 +45,14 @@ export class SharedExchanges {
    *
    * @param acceptsEncoded - whether the reply's records may stay in wire format
    */
-  send(query: Query, acceptsEncoded: boolean): Promise<UpstreamAttempt> {
+  send(query: Query, acceptsEncoded: boolean): Promise<Attempt> {
     const { group, latestExchanges } = this
     const key = mergeKey(query)
     const startMs = group.ports.nowMs()
-    const runningExchange = key === undefined ? undefined : latestExchanges.get(key)
-    const joinedResult = runningExchange && this.tryJoinExchange(runningExchange, startMs, query, acceptsEncoded)
+    const running = key === undefined ? undefined : latestExchanges.get(key)
+    const joinedResult = running && this.join(running, startMs, query, acceptsEncoded)
     if (joinedResult !== undefined) return joinedResult
     const exchange: Exchange = { startMs, upstream: undefined, firstResult: undefined, joinedResult: undefined }
-    // `queryUpstreams` keeps `exchange.upstream` up to date, so that a joining query reserves memory with that
-    // upstream.
     const result = queryUpstreams(group, query, acceptsEncoded, exchange)
     if (key === undefined) return result
     exchange.firstResult = result
@@ -68,27 +67,21 @@ export class SharedExchanges {
   }
 
   /** Returns the shared result, or `undefined` if the exchange can no longer be joined or the memory budget is full. */
-  private tryJoinExchange(
-    exchange: Exchange,
-    nowMs: number,
-    query: Query,
-    acceptsEncoded: boolean,
-  ): Promise<UpstreamAttempt> | undefined {
+  private join(exchange: Exchange, nowMs: number, query: Query, acceptsEncoded: boolean): Promise<Attempt> | undefined {
     const { group } = this
     const { firstResult, upstream } = exchange
     const windowLeftMs = exchange.startMs + joinWindowMs - nowMs
     if (windowLeftMs <= 0 || firstResult === undefined || upstream === undefined) return undefined
-    // `upstream.memoryAccount` is set if the server limits the memory of waiting queries. A joined query then reserves
-    // its share. If that reservation is later evicted to make room for other queries, the query ends with
-    // `outOfMemoryAttempt`.
-    const reservation = upstream.memoryAccount?.claim(joinedQueryBytes)
-    if (upstream.memoryAccount !== undefined && reservation === undefined) return undefined
+    // `upstream.memory` is set if the server limits the memory of waiting queries. A joined query then reserves its
+    // share. If that reservation is later evicted to make room for other queries, the query ends with `outOfMemory`.
+    const reservation = upstream.memory?.claim(joinedQueryBytes)
+    if (upstream.memory !== undefined && reservation === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])
-    exchange.joinedResult ??= this.raceWithDelayedRetry(firstResult, windowLeftMs, query, acceptsEncoded)
+    exchange.joinedResult ??= this.withRetry(firstResult, windowLeftMs, query, acceptsEncoded)
     const { joinedResult } = exchange
     if (reservation === undefined) return joinedResult
-    return new Promise<UpstreamAttempt>((resolve, reject) => {
-      reservation.onEvicted = () => resolve(outOfMemoryAttempt)
+    return new Promise<Attempt>((resolve, reject) => {
+      reservation.onEvicted = () => resolve(outOfMemory)
       joinedResult.finally(reservation.release).then(resolve, reject)
     })
   }
@@ -97,12 +90,12 @@ export class SharedExchanges {
    * Waits for `result`, and sends the query again if it is still pending after `delayMs`. Resolves to `result` or to
    * the reply to the second query, whichever comes first. A timeout or network error of the second query is ignored.
    */
-  private raceWithDelayedRetry(
-    result: Promise<UpstreamAttempt>,
+  private withRetry(
+    result: Promise<Attempt>,
     delayMs: number,
     query: Query,
     acceptsEncoded: boolean,
-  ): Promise<UpstreamAttempt> {
+  ): Promise<Attempt> {
     const { group } = this
     return new Promise((resolve, reject) => {
       const cancelRetry = group.ports.schedule(delayMs, () => {

@@ -12,23 +12,18 @@ import { rcodeName, rrType } from '../../message/record-types.ts'
 import type { ForwardConfig } from './forward-config.ts'
 
 /** An upstream and its health. The caller starts the health checks, or probes, with `startProbing`. */
-export interface MonitoredUpstream {
+export interface UpstreamHealth {
   /** The upstream as `ADDRESS:PORT`, for metrics and logs. */
-  readonly hostPort: string
+  readonly label: string
   /** The memory account of the queries that wait for this upstream. Absent if there is no memory limit. */
-  readonly memoryAccount: FairHolder | undefined
+  readonly memory: FairHolder | undefined
   /**
-   * Sends a query, and reserves `reservedBytes` of memory while it waits. Resolves to `undefined` if the reservation
-   * fails or is evicted. With `acceptsEncoded`, the reply's records may stay in wire format.
+   * Sends a query, and reserves `bytes` of memory while it waits. Resolves to `undefined` if the reservation fails or
+   * is evicted. With `acceptsEncoded`, the reply's records may stay in wire format.
    */
-  exchange(
-    query: Query,
-    useTcp: boolean,
-    acceptsEncoded: boolean,
-    reservedBytes: number,
-  ): Promise<ExchangeResult | undefined>
+  exchange(query: Query, useTcp: boolean, acceptsEncoded: boolean, bytes: number): Promise<ExchangeResult | undefined>
   /** Records how long a reply took. */
-  recordLatency(rcode: number, durationMs: number): void
+  observe(rcode: number, durationMs: number): void
   /** Reports whether more than `max_fails` health checks in a row have failed. Always false with `max_fails 0`. */
   isDown(): boolean
   /** Starts health checks that run until the upstream answers. Does nothing if they are already running. */
@@ -39,17 +34,17 @@ export interface MonitoredUpstream {
 /** An outage is logged after this many health checks fail in a row. Fewer failures may just be packet loss. */
 const outageThreshold = 3
 
-/** Wraps an upstream. `options` are the exchange options that all queries of its `forward` directive share. */
-export function createMonitoredUpstream(
+export function createUpstreamHealth(
   upstream: Upstream,
   config: ForwardConfig,
   ports: Ports,
   options: ExchangeOptions,
-): MonitoredUpstream {
-  const { tlsServerName } = config
+): UpstreamHealth {
+  const { healthCheck, tlsServerName } = config
   // An upstream's own server name takes precedence over `tls_servername`.
   const target = tlsServerName === undefined ? upstream : { serverName: tlsServerName, ...upstream }
-  const hostPort = joinHostPort(upstream.address, upstream.port)
+  const label = joinHostPort(upstream.address, upstream.port)
+  const probeQuery = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   // Build the four combinations of options once, so that no query has to allocate its own.
   const variantsFor = ({ useTcp }: { useTcp: boolean }) => ({
     decoded: { ...options, useTcp, acceptsEncoded: false },
@@ -57,41 +52,8 @@ export function createMonitoredUpstream(
   })
   const udpOptions = variantsFor({ useTcp: false })
   const tcpOptions = variantsFor({ useTcp: true })
-  const memoryAccount = ports.pendingQueries?.holder()
-  const exchangeWithinBudget = memoryAccount && createBudgetedExchange(target, memoryAccount, ports)
-  return {
-    hostPort,
-    memoryAccount,
-    exchange(query, useTcp, acceptsEncoded, reservedBytes) {
-      const variants = useTcp ? tcpOptions : udpOptions
-      const exchangeOptions = acceptsEncoded ? variants.encoded : variants.decoded
-      if (exchangeWithinBudget === undefined) return ports.exchange(target, query, exchangeOptions)
-      return exchangeWithinBudget(query, exchangeOptions, reservedBytes)
-    },
-    recordLatency(rcode, durationMs) {
-      ports.metrics.observe(
-        'coredns_proxy_request_duration_seconds',
-        ['forward', hostPort, rcodeName(rcode)],
-        durationMs / 1000,
-      )
-    },
-    ...createHealthChecker({ target, hostPort, memoryAccount, options }, config, ports),
-  }
-}
-
-/** The upstream that a health checker probes. */
-interface ProbedUpstream extends Pick<MonitoredUpstream, 'hostPort' | 'memoryAccount'> {
-  readonly target: Upstream
-  readonly options: ExchangeOptions
-}
-
-function createHealthChecker(
-  { target, hostPort, memoryAccount, options }: ProbedUpstream,
-  config: ForwardConfig,
-  ports: Ports,
-): Pick<MonitoredUpstream, 'isDown' | 'startProbing' | 'close'> {
-  const { healthCheck } = config
-  const probeQuery = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
+  const memory = ports.pendingQueries?.holder()
+  let replyCount = 0
   let failedProbes = 0
   let isProbing = false
   let isClosed = false
@@ -105,9 +67,9 @@ function createHealthChecker(
     cancelNextProbe = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
   }
   const stopProbing = (): void => {
-    if (memoryAccount !== undefined) memoryAccount.isFailing = false
+    if (memory !== undefined) memory.isFailing = false
     const wasOutageLogged = failedProbes >= outageThreshold
-    if (wasOutageLogged && !isClosed) ports.log('info', `plugin/forward: upstream ${hostPort} answers again`)
+    if (wasOutageLogged && !isClosed) ports.log('info', `plugin/forward: upstream ${label} answers again`)
     failedProbes = 0
     isProbing = false
   }
@@ -116,39 +78,14 @@ function createHealthChecker(
     if (failedProbes === outageThreshold)
       ports.log(
         'warning',
-        `plugin/forward: upstream ${hostPort} of zone "${config.from}" fails its health checks: ${error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
+        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
       )
-    ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', hostPort])
+    ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', label])
   }
-  return {
-    isDown: () => config.maxFails > 0 && failedProbes > config.maxFails,
-    startProbing() {
-      if (isProbing || isClosed) return
-      isProbing = true
-      void probeOnce()
-    },
-    close() {
-      isClosed = true
-      cancelNextProbe()
-    },
-  }
-}
-
-type BudgetedExchange = (
-  query: Query,
-  options: ExchangeOptions,
-  reservedBytes: number,
-) => Promise<ExchangeResult | undefined>
-
-/**
- * Returns a function that runs an exchange while it holds a reservation of `reservedBytes` in the upstream's account.
- * Its result is `undefined` if the reservation fails or is evicted.
- */
-function createBudgetedExchange(target: Upstream, account: FairHolder, ports: Ports): BudgetedExchange {
-  let replyCount = 0
-  return (query, exchangeOptions, reservedBytes) =>
+  // Runs an exchange while holding a reservation of `bytes` in the upstream's account.
+  const exchangeWithinBudget = (account: FairHolder, bytes: number, query: Query, exchangeOptions: ExchangeOptions) =>
     new Promise<ExchangeResult | undefined>((resolve, reject) => {
-      const reservation = account.claim(reservedBytes)
+      const reservation = account.claim(bytes)
       if (reservation === undefined) return resolve(undefined)
       reservation.onEvicted = () => {
         ports.abandonExchange?.(target, query)
@@ -176,4 +113,31 @@ function createBudgetedExchange(target: Upstream, account: FairHolder, ports: Po
         onException(cause)
       }
     })
+  return {
+    label,
+    memory,
+    exchange(query, useTcp, acceptsEncoded, bytes) {
+      const variants = useTcp ? tcpOptions : udpOptions
+      const exchangeOptions = acceptsEncoded ? variants.encoded : variants.decoded
+      if (memory === undefined) return ports.exchange(target, query, exchangeOptions)
+      return exchangeWithinBudget(memory, bytes, query, exchangeOptions)
+    },
+    observe(rcode, durationMs) {
+      ports.metrics.observe(
+        'coredns_proxy_request_duration_seconds',
+        ['forward', label, rcodeName(rcode)],
+        durationMs / 1000,
+      )
+    },
+    isDown: () => config.maxFails > 0 && failedProbes > config.maxFails,
+    startProbing() {
+      if (isProbing || isClosed) return
+      isProbing = true
+      void probeOnce()
+    },
+    close() {
+      isClosed = true
+      cancelNextProbe()
+    },
+  }
 }

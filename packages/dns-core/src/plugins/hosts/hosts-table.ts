@@ -2,7 +2,7 @@
 
 import { reverseNameOf } from '../../corefile/zones.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
-import { absoluteName, foldName, labelsOf, longestMatchingZone, type Name } from '../../message/name.ts'
+import { absoluteName, foldName, labelsOf, longestZone, type Name } from '../../message/name.ts'
 
 /** The entries of one source: the hosts file, or the inline lines of the Corefile. */
 export interface HostsTable {
@@ -10,9 +10,9 @@ export interface HostsTable {
   readonly v4: ReadonlyMap<Name, readonly string[]>
   readonly v6: ReadonlyMap<Name, readonly string[]>
   /** The host names by lower-case reverse name, such as `1.2.0.192.in-addr.arpa.`. Wildcards are excluded. */
-  readonly namesByReverseName: ReadonlyMap<Name, readonly Name[]>
+  readonly names: ReadonlyMap<Name, readonly Name[]>
   /** The last three labels of each name. With them, `mayHaveNamesUnder` rules out a domain without scanning names. */
-  readonly threeLabelSuffixes: ReadonlySet<string>
+  readonly endings: ReadonlySet<string>
   readonly hasWildcards: boolean
 }
 
@@ -22,13 +22,13 @@ const noAddresses: readonly string[] = []
 
 /**
  * Parses lines of the form `ADDRESS NAME...`. Names outside `zones` and lines with an invalid address are skipped. If
- * `createsPtrRecords` is false, no entries for PTR queries are created.
+ * `hasReverse` is false, no entries for PTR queries are created.
  */
-export function parseHosts(text: string, zones: readonly Name[], createsPtrRecords: boolean): HostsTable {
+export function parseHosts(text: string, zones: readonly Name[], hasReverse: boolean): HostsTable {
   const v4 = new Map<Name, string[]>()
   const v6 = new Map<Name, string[]>()
-  const namesByReverseName = new Map<Name, Name[]>()
-  const threeLabelSuffixes = new Set<string>()
+  const names = new Map<Name, Name[]>()
+  const endings = new Set<string>()
   let hasWildcards = false
   for (const line of text.split('\n')) {
     const [first = '', ...fields] = line.replace(/#.*$/s, '').trim().split(/\s+/)
@@ -38,15 +38,15 @@ export function parseHosts(text: string, zones: readonly Name[], createsPtrRecor
     if (address === undefined) continue
     for (const field of fields) {
       const name = foldName(absoluteName(field))
-      if (field.length > maxFieldBytes || longestMatchingZone(zones, name) === undefined) continue
+      if (field.length > maxFieldBytes || longestZone(zones, name) === undefined) continue
       append(address.includes(':') ? v6 : v4, name, address)
-      threeLabelSuffixes.add(lastThreeLabels(name))
+      endings.add(endingOf(name))
       hasWildcards ||= name.startsWith('*.')
-      const reverse = createsPtrRecords && !name.startsWith('*.') ? reverseNameOf(address) : undefined
-      if (reverse !== undefined) append(namesByReverseName, reverse, name)
+      const reverse = hasReverse && !name.startsWith('*.') ? reverseNameOf(address) : undefined
+      if (reverse !== undefined) append(names, reverse, name)
     }
   }
-  return { v4, v6, namesByReverseName, threeLabelSuffixes, hasWildcards }
+  return { v4, v6, names, endings, hasWildcards }
 }
 
 /**
@@ -55,7 +55,7 @@ export function parseHosts(text: string, zones: readonly Name[], createsPtrRecor
  *
  * COMPAT: the wildcard applies even if another table or the other family has the exact name.
  */
-export function lookUpAddresses(tables: readonly HostsTable[], family: 'v4' | 'v6', name: Name): readonly string[] {
+export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', name: Name): readonly string[] {
   if (!tables.some((table) => table.hasWildcards || table[family].has(name))) return noAddresses
   const [first] = labelsOf(name)
   const wildcardName = first === undefined ? undefined : `*.${name.slice(first.length + 1)}`
@@ -67,22 +67,22 @@ export function lookUpAddresses(tables: readonly HostsTable[], family: 'v4' | 'v
 }
 
 /** Counts the forward and reverse entries, for the metric `coredns_hosts_entries`. */
-export function countEntries({ v4, v6, namesByReverseName }: HostsTable): number {
-  const lists = [...v4.values(), ...v6.values(), ...namesByReverseName.values()]
+export function countEntries({ v4, v6, names }: HostsTable): number {
+  const lists = [...v4.values(), ...v6.values(), ...names.values()]
   return lists.reduce((sum, list) => sum + list.length, 0)
 }
 
 /** Reports whether a name at or below the lower-case `suffix` may have an address. False positives are possible. */
-export function mayHaveNamesUnder({ threeLabelSuffixes }: HostsTable, suffix: Name): boolean {
-  if (threeLabelSuffixes.size === 0) return false
+export function mayHaveNamesUnder({ endings }: HostsTable, suffix: Name): boolean {
+  if (endings.size === 0) return false
   const labels = labelsOf(suffix)
   // Only the last three labels of each name are stored, so a shorter suffix cannot be ruled out.
-  if (labels.length < 3 || threeLabelSuffixes.has(lastThreeLabels(suffix))) return true
+  if (labels.length < 3 || endings.has(endingOf(suffix))) return true
   // A wildcard may be among those labels: `*.cluster.local` matches the suffix `svc.cluster.local`.
-  return threeLabelSuffixes.has(`*.${labels.slice(-2).join('.')}`)
+  return endings.has(`*.${labels.slice(-2).join('.')}`)
 }
 
-function lastThreeLabels(name: Name): string {
+function endingOf(name: Name): string {
   return labelsOf(name).slice(-3).join('.')
 }
 

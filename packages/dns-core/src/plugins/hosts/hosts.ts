@@ -1,30 +1,37 @@
 // The `hosts` plugin: answers A, AAAA and PTR queries from a hosts file and from inline lines in the Corefile. The file
 // is polled for changes. `Ports` is the interface through which plugins do I/O, such as reading files and logging.
 
+import { anyArguments } from '../../chain/arity.ts'
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import type { Directive } from '../../corefile/directive.ts'
-import { foldName, isAnyZoneAtOrBelow, longestMatchingZone, type Name } from '../../message/name.ts'
-import { failOutcome, next, type Outcome, replyOutcome } from '../../message/outcome.ts'
+import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
+import { failed, next, type Outcome, replied } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { addressRecord, nameRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { authoritativeReply } from '../../message/reply.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
-import { parseDurationOrError, parseIntegerOrError } from '../shared/number-arguments.ts'
 import { pollEvery } from '../shared/poll-every.ts'
-import { fallsThrough, fallthroughZones, pathAtRoot, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
-import { countEntries, type HostsTable, lookUpAddresses, mayHaveNamesUnder, parseHosts } from './hosts-table.ts'
+import {
+  fallsThrough,
+  fallthroughZones,
+  parseDurationOrError,
+  parseIntegerOrError,
+  pathAtRoot,
+  zonesOrBlock,
+} from '../shared/zone-arguments.ts'
+import { addressesOf, countEntries, type HostsTable, mayHaveNamesUnder, parseHosts } from './hosts-table.ts'
 
 interface HostsConfig {
   readonly path: string
   readonly zones: readonly Name[]
   /** The lines of the directive's block that are hosts entries, as the text of a hosts file. */
-  readonly inlineHostsText: string
+  readonly inline: string
   readonly ttlSeconds: number
   /** Whether entries also get PTR records. `no_reverse` turns this off. */
-  readonly createsPtrRecords: boolean
+  readonly hasReverse: boolean
   readonly reloadMs: number
   /** The zones in which a query for an unknown name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
@@ -36,12 +43,12 @@ export const hosts: PluginDefinition<HostsConfig> = definePlugin({
   name: 'hosts',
   summary: 'Answers names from a hosts file and from inline lines.',
   syntax: '[FILE [ZONES...]]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   // The block may contain hosts entries, so `configureHosts` checks its lines itself.
   properties: undefined,
   isOnce: true,
   configure: configureHosts,
-  create: createHostsPlugin,
+  create: createHosts,
 })
 
 function configureHosts(input: ConfigureInput): HostsConfig {
@@ -52,10 +59,10 @@ function configureHosts(input: ConfigureInput): HostsConfig {
   const inline: string[] = []
   let config: HostsConfig = {
     path: pathAtRoot(input.block.root, path),
-    zones: zonesOrBlockDefault(input, zoneArgs),
-    inlineHostsText: '',
+    zones: zonesOrBlock(input, zoneArgs),
+    inline: '',
     ttlSeconds: 3600,
-    createsPtrRecords: true,
+    hasReverse: true,
     reloadMs: 5000,
     fallthrough: [],
     fallsThroughUnsupported: false,
@@ -73,13 +80,13 @@ function configureHosts(input: ConfigureInput): HostsConfig {
         }
         continue
       case 'no_reverse':
-        config = { ...config, createsPtrRecords: false }
+        config = { ...config, hasReverse: false }
         continue
       case 'ttl':
-        config = { ...config, ttlSeconds: parseTtl(input, line) }
+        config = { ...config, ttlSeconds: ttlOf(input, line) }
         continue
       case 'reload':
-        config = { ...config, reloadMs: parseReloadInterval(input, line) }
+        config = { ...config, reloadMs: reloadIntervalOf(input, line) }
         continue
     }
     // COMPAT: any other line is a hosts entry, but is rejected if it comes after `fallthrough`.
@@ -89,10 +96,10 @@ function configureHosts(input: ConfigureInput): HostsConfig {
   if (config.fallsThroughUnsupported && config.fallthrough.length === 0) {
     input.fail('fallthrough_unsupported requires fallthrough', directive.end)
   }
-  return { ...config, inlineHostsText: inline.join('\n') }
+  return { ...config, inline: inline.join('\n') }
 }
 
-function parseTtl(input: ConfigureInput, line: Directive): number {
+function ttlOf(input: ConfigureInput, line: Directive): number {
   const [token] = line.args
   // The parser accepts what Go's strconv.Atoi does. Otherwise it returns a message, which `Number` turns into NaN.
   const ttl = token === undefined ? Number.NaN : Number(parseIntegerOrError(token.text, 'Atoi'))
@@ -102,7 +109,7 @@ function parseTtl(input: ConfigureInput, line: Directive): number {
   return ttl
 }
 
-function parseReloadInterval(input: ConfigureInput, line: Directive): number {
+function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
   const [token, ...others] = line.args
   // For an invalid duration, the parser returns a message, which `Number` turns into NaN.
   const ms = token === undefined ? Number.NaN : Number(parseDurationOrError(token.text))
@@ -113,7 +120,7 @@ function parseReloadInterval(input: ConfigureInput, line: Directive): number {
   return ms
 }
 
-function createHostsPlugin(config: HostsConfig, ports: Ports): Plugin {
+function createHosts(config: HostsConfig, ports: Ports): Plugin {
   // `file` tracks changes to the hosts file, and its `beginLoad` returns true if the file must be read again. After a
   // failed read, `file.error` is set. So is `file.isFailing`, unless the file is missing and has never been read.
   const file = new FollowedFile()
@@ -124,25 +131,25 @@ function createHostsPlugin(config: HostsConfig, ports: Ports): Plugin {
       ports.log('warning', `plugin/hosts: Failed to read the hosts file, keeping its last contents: ${file.error}`)
     return text
   }
-  let tables = parseTablesAndSetMetrics(readChanged() ?? '', config, ports)
+  let tables = parseTables(readChanged() ?? '', config, ports)
   if (file.error !== undefined && !file.isFailing)
     ports.log('warning', `plugin/hosts: File does not exist: ${config.path}`)
   const listeners: (() => void)[] = []
   const poll = (): void => {
     const text = readChanged()
     if (text === undefined) return
-    tables = parseTablesAndSetMetrics(text, config, ports)
+    tables = parseTables(text, config, ports)
     for (const listener of listeners) listener()
   }
   return {
-    handle: (query) => answerFromTables(tables, config, query),
+    handle: (query) => answerFrom(tables, config, query),
     // The next three members serve the server's fast path, which resends stored responses without running any plugin.
     // A later plugin's stored response may be resent only for a query that this plugin would pass on.
-    ignores: (query) => answerFromTables(tables, config, query).kind === 'next',
+    ignores: (query) => answerFrom(tables, config, query).kind === 'next',
     // One stored NXDOMAIN may cover all names below `suffix` if this plugin passes them all on.
     treatsAlike(suffix) {
-      if (isAnyZoneAtOrBelow(suffix, config.zones)) return false
-      const isOutsideZones = longestMatchingZone(config.zones, suffix) === undefined
+      if (hasZoneUnder(suffix, config.zones)) return false
+      const isOutsideZones = longestZone(config.zones, suffix) === undefined
       if (isOutsideZones) return true
       return fallsThrough(config.fallthrough, suffix) && !tables.some((table) => mayHaveNamesUnder(table, suffix))
     },
@@ -156,35 +163,35 @@ function createHostsPlugin(config: HostsConfig, ports: Ports): Plugin {
  * Parses the file and the inline lines, and updates the metrics. The file's table comes first, as its records do in
  * answers.
  */
-function parseTablesAndSetMetrics(fileText: string, config: HostsConfig, ports: Ports): readonly HostsTable[] {
-  const inFile = parseHosts(fileText, config.zones, config.createsPtrRecords)
-  const inline = parseHosts(config.inlineHostsText, config.zones, config.createsPtrRecords)
+function parseTables(fileText: string, config: HostsConfig, ports: Ports): readonly HostsTable[] {
+  const inFile = parseHosts(fileText, config.zones, config.hasReverse)
+  const inline = parseHosts(config.inline, config.zones, config.hasReverse)
   ports.metrics.set('coredns_hosts_entries', [config.path], countEntries(inline) + countEntries(inFile))
   ports.log('debug', `plugin/hosts: Parsed hosts file into ${countEntries(inFile)} entries`)
   ports.metrics.set('coredns_hosts_reload_timestamp_seconds', [], (ports.wallMs?.() ?? ports.nowMs()) / 1000)
   return [inFile, inline]
 }
 
-function answerFromTables(tables: readonly HostsTable[], config: HostsConfig, query: Query): Outcome {
+function answerFrom(tables: readonly HostsTable[], config: HostsConfig, query: Query): Outcome {
   const name = foldName(query.name)
   const { ttlSeconds } = config
   if (query.type === rrType.PTR) {
-    const targets = tables.flatMap(({ namesByReverseName }) => namesByReverseName.get(name) ?? [])
+    const targets = tables.flatMap(({ names }) => names.get(name) ?? [])
     // COMPAT: PTR queries are answered regardless of the plugin's zones, and unknown ones always fall through (CoreDNS
     // plugin/hosts).
     if (targets.length === 0) return next
-    return replyOutcome(authoritativeReply(targets.map((target) => nameRecord(name, rrType.PTR, ttlSeconds, target))))
+    return replied(authoritativeReply(targets.map((target) => nameRecord(name, rrType.PTR, ttlSeconds, target))))
   }
-  if (longestMatchingZone(config.zones, name) === undefined) return next
-  const addresses = { v4: lookUpAddresses(tables, 'v4', name), v6: lookUpAddresses(tables, 'v6', name) }
+  if (longestZone(config.zones, name) === undefined) return next
+  const addresses = { v4: addressesOf(tables, 'v4', name), v6: addressesOf(tables, 'v6', name) }
   if (addresses.v4.length === 0 && addresses.v6.length === 0) {
     // Without `fallthrough`, an unknown name gets SERVFAIL, because the plugin has no SOA for an NXDOMAIN.
-    return fallsThrough(config.fallthrough, name) ? next : failOutcome(rcode.SERVFAIL)
+    return fallsThrough(config.fallthrough, name) ? next : failed(rcode.SERVFAIL)
   }
   const isAddressType = query.type === rrType.A || query.type === rrType.AAAA
   if (!isAddressType && config.fallsThroughUnsupported && fallsThrough(config.fallthrough, name)) return next
   // COMPAT: a query for another type of a known name gets an empty NOERROR without a SOA.
-  if (!isAddressType) return replyOutcome(authoritativeReply([]))
+  if (!isAddressType) return replied(authoritativeReply([]))
   const wanted = query.type === rrType.A ? addresses.v4 : addresses.v6
-  return replyOutcome(authoritativeReply(wanted.map((address) => addressRecord(name, ttlSeconds, address))))
+  return replied(authoritativeReply(wanted.map((address) => addressRecord(name, ttlSeconds, address))))
 }

@@ -2,8 +2,7 @@
 // DNSEndpoints and Nodes declare. This file has one *source* for each of these kinds: a function that returns the
 // addresses, load balancer hostnames or TXT values that a hostname resolves to.
 //
-// `cluster.index(kind, keysOfObject)` indexes the watched objects of a kind, and returns a function that finds them by
-// key.
+// `cluster.index(kind, keysOf)` indexes the watched objects of a kind, and returns a function that finds them by key.
 
 import {
   type EndpointSlice,
@@ -18,21 +17,21 @@ import {
 } from '@kubewire/kube-model'
 import { type GatewayRoute, type Gateway as GatewayWithoutStatus, gatewayGroup } from '@kubewire/kube-model/gateway'
 import type { PluginCluster } from '../../extension/plugin-cluster.ts'
-import { type GatewayDirectiveConfig, routeKinds } from './gateway-config.ts'
-import { ignoreLabel, resolvesToEndpoints, serviceHostnames } from './gateway-objects.ts'
+import { type GatewayConfig, routeKinds } from './gateway-config.ts'
+import { ignoreLabel, serviceHostnames, usesEndpoints } from './gateway-objects.ts'
 
 /** What a hostname resolves to: an IP address, a load balancer's hostname or a TXT value. */
 export interface HostnameTarget {
   readonly kind: 'address' | 'hostname' | 'text'
   readonly value: string
   /** For a hostname: the address in the same status entry, used if the name does not resolve. */
-  readonly fallbackIp?: string | undefined
+  readonly ip?: string | undefined
 }
 
 /** Returns the targets of a hostname, which must be in lower case and have no final dot. */
 export type HostnameSource = (hostname: string) => readonly HostnameTarget[]
 
-type SourceFactory = (cluster: PluginCluster, config: GatewayDirectiveConfig, kind: string) => HostnameSource
+type CreateSource = (cluster: PluginCluster, config: GatewayConfig, kind: string) => HostnameSource
 
 interface Gateway extends GatewayWithoutStatus {
   readonly status?: { readonly addresses?: readonly { readonly type?: string; readonly value?: string }[] }
@@ -50,27 +49,26 @@ interface DnsEndpoint extends KubeObject {
 }
 
 /** The constructor of each kind's source, by the kind's name in the plugin's `resources` setting. */
-export const sourceFactoriesByKind: ReadonlyMap<string, SourceFactory> = new Map([
-  ['Ingress', createIngressSource],
-  ['Service', createServiceSource],
-  ...routeKinds.map((kind): [string, SourceFactory] => [kind, createRouteSource]),
-  ['DNSEndpoint', createDnsEndpointSource],
-  ['Node', createNodeSource],
+export const sourceKinds: ReadonlyMap<string, CreateSource> = new Map([
+  ['Ingress', ingressSource],
+  ['Service', serviceSource],
+  ...routeKinds.map((kind): [string, CreateSource] => [kind, routeSource]),
+  ['DNSEndpoint', dnsEndpointSource],
+  ['Node', nodeSource],
 ])
 
-function createIngressSource(cluster: PluginCluster, config: GatewayDirectiveConfig, kind: string): HostnameSource {
-  const findIngresses = indexHostnames<Ingress>(cluster, kind, ({ spec }) =>
+function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
+  const find = indexHostnames<Ingress>(cluster, kind, ({ spec }) =>
     matchesClass(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
   const controllerIps = createControllerIpLookup(cluster, config, kind)
   // If the `controllerService` setting names a Service, its cluster IPs replace the addresses in the Ingress's status.
-  return (hostname) =>
-    findIngresses(hostname).flatMap((ingress) => controllerIps() ?? loadBalancerTargets(ingress, config))
+  return (hostname) => find(hostname).flatMap((ingress) => controllerIps() ?? loadBalancerTargets(ingress, config))
 }
 
 /** Resolves a route's hostnames to the addresses of its parent Gateways, or to those of the `controllerService`. */
-function createRouteSource(cluster: PluginCluster, config: GatewayDirectiveConfig, kind: string): HostnameSource {
-  const findRoutes = indexHostnames<GatewayRoute>(cluster, kind, ({ spec }) => spec?.hostnames ?? [])
+function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
+  const find = indexHostnames<GatewayRoute>(cluster, kind, ({ spec }) => spec?.hostnames ?? [])
   const findGateways = cluster.index<Gateway>('Gateway', (gateway) =>
     matchesClass(config.gatewayClasses, gateway.spec?.gatewayClassName) ? [keyOf(gateway)] : [],
   )
@@ -82,7 +80,7 @@ function createRouteSource(cluster: PluginCluster, config: GatewayDirectiveConfi
       .flatMap(({ namespace = metadata?.namespace, name }) => findGateways(objectKey(namespace, name)))
   const controllerIps = createControllerIpLookup(cluster, config, kind)
   return (hostname) => {
-    const gateways = findRoutes(hostname).flatMap(parentsOf)
+    const gateways = find(hostname).flatMap(parentsOf)
     return gateways.flatMap((gateway) => controllerIps() ?? gatewayTargets(gateway))
   }
 }
@@ -94,11 +92,11 @@ function gatewayTargets({ status }: Gateway): readonly HostnameTarget[] {
   })
 }
 
-function createServiceSource(cluster: PluginCluster, config: GatewayDirectiveConfig, kind: string): HostnameSource {
+function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const { serviceSelectors } = config
   const isSelected = ({ metadata }: Service): boolean =>
     serviceSelectors.length === 0 || serviceSelectors.some((item) => matchesSelector(item, metadata?.labels))
-  const findServices = indexHostnames<Service>(cluster, kind, (service) =>
+  const find = indexHostnames<Service>(cluster, kind, (service) =>
     isSelected(service) ? serviceHostnames(service) : [],
   )
   const findSlices = cluster.index<EndpointSlice>('EndpointSlice', ({ metadata }) => [
@@ -106,7 +104,7 @@ function createServiceSource(cluster: PluginCluster, config: GatewayDirectiveCon
   ])
   const targetsOf = (service: Service): readonly HostnameTarget[] => {
     // The annotation `k8s-gateway.dns/resolve-endpoints: "true"` makes a Service resolve to its ready endpoints.
-    if (resolvesToEndpoints(service)) {
+    if (usesEndpoints(service)) {
       const endpoints = findSlices(keyOf(service)).flatMap((slice) => slice.endpoints ?? [])
       const readyEndpoints = endpoints.filter(({ conditions }) => conditions?.ready !== false)
       return readyEndpoints.flatMap(({ addresses = [] }) => toTargets('address', addresses))
@@ -114,37 +112,29 @@ function createServiceSource(cluster: PluginCluster, config: GatewayDirectiveCon
     const { externalIPs = [] } = service.spec ?? {}
     return externalIPs.length > 0 ? toTargets('address', externalIPs) : loadBalancerTargets(service, config)
   }
-  return (hostname) => findServices(hostname).flatMap(targetsOf)
+  return (hostname) => find(hostname).flatMap(targetsOf)
 }
 
-function createDnsEndpointSource(
-  cluster: PluginCluster,
-  _config: GatewayDirectiveConfig,
-  kind: string,
-): HostnameSource {
-  const findDnsEndpoints = indexHostnames<DnsEndpoint>(cluster, kind, ({ spec }) =>
+function dnsEndpointSource(cluster: PluginCluster, _config: GatewayConfig, kind: string): HostnameSource {
+  const find = indexHostnames<DnsEndpoint>(cluster, kind, ({ spec }) =>
     (spec?.endpoints ?? []).map((item) => item.dnsName),
   )
   return (hostname) => {
     // An object that has this hostname may list records of other names too.
-    const endpoints = findDnsEndpoints(hostname).flatMap(({ spec }) => spec?.endpoints ?? [])
+    const endpoints = find(hostname).flatMap(({ spec }) => spec?.endpoints ?? [])
     return endpoints.flatMap(({ dnsName = '', recordType, targets }) => {
-      if (normalizeHostname(dnsName) !== hostname) return []
+      if (hostKey(dnsName) !== hostname) return []
       if (recordType === 'A' || recordType === 'AAAA') return toTargets('address', targets ?? [])
       return recordType === 'TXT' ? toTargets('text', targets ?? []) : []
     })
   }
 }
 
-function createNodeSource(
-  cluster: PluginCluster,
-  { nodeAddressType }: GatewayDirectiveConfig,
-  kind: string,
-): HostnameSource {
-  const addressesOf = ({ status }: Node, addressType: string): readonly (string | undefined)[] =>
-    (status?.addresses ?? []).filter(({ type }) => type === addressType).map(({ address }) => address)
-  const findNodes = indexHostnames<Node>(cluster, kind, (node) => addressesOf(node, 'Hostname'))
-  return (hostname) => findNodes(hostname).flatMap((node) => toTargets('address', addressesOf(node, nodeAddressType)))
+function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, kind: string): HostnameSource {
+  const addressesOf = ({ status }: Node, wanted: string): readonly (string | undefined)[] =>
+    (status?.addresses ?? []).filter(({ type }) => type === wanted).map(({ address }) => address)
+  const find = indexHostnames<Node>(cluster, kind, (node) => addressesOf(node, 'Hostname'))
+  return (hostname) => find(hostname).flatMap((node) => toTargets('address', addressesOf(node, nodeAddressType)))
 }
 
 /**
@@ -153,17 +143,17 @@ function createNodeSource(
  */
 function createControllerIpLookup(
   cluster: PluginCluster,
-  { controllerService }: GatewayDirectiveConfig,
+  { controller }: GatewayConfig,
   kind: string,
 ): () => readonly HostnameTarget[] | undefined {
-  if (controllerService === undefined || !controllerService.kinds.includes(kind)) return () => undefined
-  const findServices = cluster.index<Service>('Service', (service) =>
-    keyOf(service) === controllerService.key ? [controllerService.key] : [],
+  if (controller === undefined || !controller.kinds.includes(kind)) return () => undefined
+  const find = cluster.index<Service>('Service', (service) =>
+    keyOf(service) === controller.key ? [controller.key] : [],
   )
   return () => {
-    const { clusterIP, clusterIPs = [clusterIP] } = findServices(controllerService.key)[0]?.spec ?? {}
-    const clusterIpTargets = toTargets('address', clusterIPs).filter(({ value }) => value !== 'None')
-    return clusterIpTargets.length > 0 ? clusterIpTargets : undefined
+    const { clusterIP, clusterIPs = [clusterIP] } = find(controller.key)[0]?.spec ?? {}
+    const found = toTargets('address', clusterIPs).filter(({ value }) => value !== 'None')
+    return found.length > 0 ? found : undefined
   }
 }
 
@@ -176,21 +166,18 @@ function indexHostnames<T extends KubeObject>(
   return cluster.index<T>(kind, (object) =>
     object.metadata?.labels?.[ignoreLabel] === 'true'
       ? []
-      : hostnamesOf(object).flatMap((hostname) => (hostname ? [normalizeHostname(hostname)] : [])),
+      : hostnamesOf(object).flatMap((hostname) => (hostname ? [hostKey(hostname)] : [])),
   )
 }
 
-function normalizeHostname(hostname: string): string {
+function hostKey(hostname: string): string {
   return hostname.toLowerCase().replace(/\.$/, '')
 }
 
-function loadBalancerTargets(
-  { status }: Ingress | Service,
-  { prefersLoadBalancerIp }: GatewayDirectiveConfig,
-): readonly HostnameTarget[] {
+function loadBalancerTargets({ status }: Ingress | Service, { prefersIp }: GatewayConfig): readonly HostnameTarget[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly HostnameTarget[] => {
-    if (prefersLoadBalancerIp && ip) return toTargets('address', [ip])
-    return hostname ? [{ kind: 'hostname', value: hostname, fallbackIp: ip }] : toTargets('address', [ip])
+    if (prefersIp && ip) return toTargets('address', [ip])
+    return hostname ? [{ kind: 'hostname', value: hostname, ip }] : toTargets('address', [ip])
   })
 }
 

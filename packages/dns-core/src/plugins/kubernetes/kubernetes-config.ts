@@ -3,6 +3,7 @@
 // position. Neither throws, so parsing continues. The `parse…OrError` functions return a number or an error message.
 
 import { parseSelector, type Selector } from '@kubewire/kube-model'
+import { anyArguments, noArguments, oneArgument, oneOrMoreArguments } from '../../chain/arity.ts'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { importedServiceLabel } from '../../kube/cluster-objects.ts'
@@ -10,12 +11,14 @@ import type { ClusterAccess, WatchRequest, WatchScope } from '../../kube/cluster
 import { isReverseName, type PodMode, type ZoneOptions } from '../../kube/zone-options.ts'
 import type { Name } from '../../message/name.ts'
 import {
+  fallthroughZones,
   goSyntaxError,
   parseDurationOrError,
   parseIntegerOrError,
-  readIntegerWithoutPosition,
-} from '../shared/number-arguments.ts'
-import { fallthroughZones, parseZoneArguments, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
+  plainInteger,
+  zoneList,
+  zonesOrBlock,
+} from '../shared/zone-arguments.ts'
 
 /** The settings of the `kubernetes` directive. */
 export interface KubernetesConfig {
@@ -27,11 +30,9 @@ export interface KubernetesConfig {
   readonly hasEndpoints: boolean
 }
 
-const unlimited = Number.POSITIVE_INFINITY
-
 /** The properties allowed in the directive's block. `min` and `max` limit the number of arguments of each. */
 export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
-  endpoint: { min: 1, max: unlimited, syntax: 'URL', summary: 'URL of the API server when no kubeconfig is given.' },
+  endpoint: { ...oneOrMoreArguments, syntax: 'URL', summary: 'URL of the API server when no kubeconfig is given.' },
   tls: { min: 3, max: 3, syntax: 'CERT KEY CACERT', summary: 'Client certificate for `endpoint`.' },
   kubeconfig: {
     min: 1,
@@ -39,46 +40,41 @@ export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
     syntax: 'FILE [CONTEXT]',
     summary: 'Kubeconfig file and context; overrides `endpoint`.',
   },
-  apiserver_qps: { min: 1, max: 1, syntax: 'N', summary: 'Requests per second to the API server.' },
-  apiserver_burst: { min: 1, max: 1, syntax: 'N', summary: 'Burst of requests to the API server.' },
-  apiserver_max_inflight: { min: 1, max: 1, syntax: 'N', summary: 'Maximum concurrent requests to the API server.' },
-  namespaces: { min: 1, max: unlimited, syntax: 'NS...', summary: 'Exposes only these namespaces.' },
+  apiserver_qps: { ...oneArgument, syntax: 'N', summary: 'Requests per second to the API server.' },
+  apiserver_burst: { ...oneArgument, syntax: 'N', summary: 'Burst of requests to the API server.' },
+  apiserver_max_inflight: { ...oneArgument, syntax: 'N', summary: 'Maximum concurrent requests to the API server.' },
+  namespaces: { ...oneOrMoreArguments, syntax: 'NS...', summary: 'Exposes only these namespaces.' },
   namespace_labels: {
-    min: 1,
-    max: unlimited,
+    ...oneOrMoreArguments,
     syntax: 'EXPR',
     summary: 'Exposes only namespaces that match this label selector.',
   },
-  labels: { min: 1, max: unlimited, syntax: 'EXPR', summary: 'Exposes only objects that match this label selector.' },
+  labels: { ...oneOrMoreArguments, syntax: 'EXPR', summary: 'Exposes only objects that match this label selector.' },
   pods: {
-    min: 1,
-    max: 1,
+    ...oneArgument,
     syntax: 'disabled|insecure|verified',
     summary: 'How IP-based Pod names are answered, default disabled.',
   },
-  endpoint_pod_names: { min: 0, max: 0, syntax: '', summary: 'Uses the Pod name for endpoints without a hostname.' },
+  endpoint_pod_names: { ...noArguments, syntax: '', summary: 'Uses the Pod name for endpoints without a hostname.' },
   // `ttl` and `startup_timeout` accept extra arguments, but only the first is used.
   ttl: { min: 1, max: 99, syntax: 'N', summary: 'TTL of records in seconds, 0 to 3600, default 5.' },
   noendpoints: {
-    min: 0,
-    max: 0,
+    ...noArguments,
     syntax: '',
     summary: 'Does not watch EndpointSlices; endpoint and headless names return NXDOMAIN.',
   },
   fallthrough: {
-    min: 0,
-    max: unlimited,
+    ...anyArguments,
     syntax: '[ZONES...]',
     summary: 'Names that do not exist go to the next plugin.',
   },
   ignore: {
-    min: 0,
-    max: unlimited,
+    ...anyArguments,
     syntax: 'empty_service',
     summary: 'Returns NXDOMAIN for Services without ready endpoints.',
   },
-  multicluster: { min: 0, max: unlimited, syntax: 'ZONES...', summary: 'Zones that serve ServiceImports.' },
-  zonal: { min: 0, max: 0, syntax: '', summary: 'Names for endpoints of one topology zone.' },
+  multicluster: { ...anyArguments, syntax: 'ZONES...', summary: 'Zones that serve ServiceImports.' },
+  zonal: { ...noArguments, syntax: '', summary: 'Names for endpoints of one topology zone.' },
   startup_timeout: {
     min: 1,
     max: 99,
@@ -90,26 +86,26 @@ export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
 export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
   const [directive] = input.directives
   if (directive === undefined) throw new Error('a plugin is configured only where its directive stands')
-  const zones = zonesOrBlockDefault(input, directive.args)
+  const zones = zonesOrBlock(input, directive.args)
   if (zones.every(isReverseName)) input.failPlain('non-reverse zone name must be used')
-  const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
-  const lastLineNamed = (name: string): Directive | undefined => linesNamed(name).pop()
-  const has = (name: string): boolean => linesNamed(name).length > 0
-  const podMode = parsePodMode(input, lastLineNamed('pods'))
-  const multiclusterZones = linesNamed('multicluster').flatMap((line) => parseZoneArguments(line.args))
+  const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  const last = (name: string): Directive | undefined => lines(name).pop()
+  const has = (name: string): boolean => lines(name).length > 0
+  const podMode = podModeOf(input, last('pods'))
+  const multiclusterZones = lines('multicluster').flatMap((line) => zoneList(line.args))
   checkCombinations(input, directive, zones, multiclusterZones)
   const options: ZoneOptions = {
     zones,
-    namespaces: new Set(linesNamed('namespaces').flatMap((line) => line.args.map((arg) => arg.text))),
+    namespaces: new Set(lines('namespaces').flatMap((line) => line.args.map((arg) => arg.text))),
     podMode,
     usesPodNames: has('endpoint_pod_names'),
-    ttlSeconds: parseTtl(input, lastLineNamed('ttl')),
-    ignoresEmptyServices: parseIgnoreEmptyService(input, linesNamed('ignore')),
+    ttlSeconds: ttlOf(input, last('ttl')),
+    ignoresEmptyServices: ignoresEmpty(input, lines('ignore')),
     multiclusterZones,
     hasZonalNames: has('zonal'),
   }
-  const labels = parseLabelSelector(input, lastLineNamed('labels'), 'label')
-  const namespaceLabels = parseLabelSelector(input, lastLineNamed('namespace_labels'), 'namespace_label')
+  const labels = selectorOf(input, last('labels'), 'label')
+  const namespaceLabels = selectorOf(input, last('namespace_labels'), 'namespace_label')
   const hasEndpoints = !has('noendpoints')
   const kinds = watchedKinds({
     labels,
@@ -118,11 +114,11 @@ export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
     hasEndpoints,
     isMulticluster: multiclusterZones.length > 0,
   })
-  const startupTimeoutMs = parseStartupTimeout(input, lastLineNamed('startup_timeout'))
+  const startupTimeoutMs = startupTimeout(input, last('startup_timeout'))
   return {
     options,
-    fallthrough: linesNamed('fallthrough').flatMap((line) => fallthroughZones(line)),
-    watch: { access: parseApiServerAccess(input, linesNamed), kinds, startupTimeoutMs },
+    fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(line)),
+    watch: { access: apiServerAccessOf(input, lines), kinds, startupTimeoutMs },
     hasEndpoints,
   }
 }
@@ -174,7 +170,7 @@ function checkCombinations(
   }
 }
 
-function parsePodMode(input: ConfigureInput, line: Directive | undefined): PodMode {
+function podModeOf(input: ConfigureInput, line: Directive | undefined): PodMode {
   const text = line?.args[0]?.text
   if (text === undefined) return 'disabled'
   if (text === 'disabled' || text === 'insecure' || text === 'verified') return text
@@ -182,22 +178,23 @@ function parsePodMode(input: ConfigureInput, line: Directive | undefined): PodMo
   return 'disabled'
 }
 
-function parseTtl(input: ConfigureInput, line: Directive | undefined): number {
+function ttlOf(input: ConfigureInput, line: Directive | undefined): number {
   const token = line?.args[0]
   if (token === undefined) return 5
-  const ttl = readIntegerWithoutPosition(input, token) ?? 5
+  // `plainInteger` reports a malformed number through `failPlain`, and then returns `undefined`.
+  const ttl = plainInteger(input, token) ?? 5
   if (ttl < 0 || ttl > 3600) input.fail(`ttl must be in range [0, 3600]: ${ttl}`, token)
   return ttl
 }
 
-function parseIgnoreEmptyService(input: ConfigureInput, lines: readonly Directive[]): boolean {
+function ignoresEmpty(input: ConfigureInput, lines: readonly Directive[]): boolean {
   for (const { text } of lines.flatMap((line) => line.args.slice(0, 1))) {
     if (text !== 'empty_service') input.failPlain(`unable to parse ignore value: '${text}'`)
   }
   return lines.some((line) => line.args[0]?.text === 'empty_service')
 }
 
-function parseStartupTimeout(input: ConfigureInput, line: Directive | undefined): number {
+function startupTimeout(input: ConfigureInput, line: Directive | undefined): number {
   const text = line?.args[0]?.text
   if (text === undefined) return 5000
   const parsed = parseDurationOrError(text)
@@ -206,7 +203,7 @@ function parseStartupTimeout(input: ConfigureInput, line: Directive | undefined)
 }
 
 /** Validates a label selector and returns its text, which is empty if the property is absent. */
-function parseLabelSelector(input: ConfigureInput, line: Directive | undefined, name: string): string {
+function selectorOf(input: ConfigureInput, line: Directive | undefined, name: string): string {
   if (line === undefined) return ''
   const text = line.args.map((arg) => arg.text).join(' ')
   const prefix = `unable to parse ${name} selector value: '${text}': `
@@ -220,9 +217,9 @@ function parseLabelSelector(input: ConfigureInput, line: Directive | undefined, 
   return text
 }
 
-function parseApiServerAccess(input: ConfigureInput, linesNamed: (name: string) => Directive[]): ClusterAccess {
+function apiServerAccessOf(input: ConfigureInput, lines: (name: string) => Directive[]): ClusterAccess {
   const argumentsOf = (name: string): string[] =>
-    linesNamed(name)
+    lines(name)
       .pop()
       ?.args.map((arg) => arg.text) ?? []
   const [file, context] = argumentsOf('kubeconfig')
@@ -233,9 +230,9 @@ function parseApiServerAccess(input: ConfigureInput, linesNamed: (name: string) 
     ...(file === undefined ? {} : { kubeconfig: kubeconfigOf(file, context) }),
     ...(endpoint === undefined ? {} : { endpoint }),
     ...(hasTls ? { tls: { cert, key, ca } } : {}),
-    qps: parseNonNegativeNumber(input, linesNamed('apiserver_qps').pop(), 'apiserver_qps'),
-    burst: parseNonNegativeInteger(input, linesNamed('apiserver_burst').pop(), 'apiserver_burst'),
-    maxInflight: parseNonNegativeInteger(input, linesNamed('apiserver_max_inflight').pop(), 'apiserver_max_inflight'),
+    qps: nonNegativeNumber(input, lines('apiserver_qps').pop(), 'apiserver_qps'),
+    burst: nonNegativeInteger(input, lines('apiserver_burst').pop(), 'apiserver_burst'),
+    maxInflight: nonNegativeInteger(input, lines('apiserver_max_inflight').pop(), 'apiserver_max_inflight'),
   }
 }
 
@@ -244,7 +241,7 @@ function kubeconfigOf(file: string, context: string | undefined): NonNullable<Cl
 }
 
 /** Returns a property's integer, or 0 if the property is absent. Errors are worded like those of Go's strconv.Atoi. */
-function parseNonNegativeInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
+function nonNegativeInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
   if (line === undefined) return 0
   const text = line.args[0]?.text ?? ''
   const value = parseIntegerOrError(text, 'Atoi')
@@ -253,7 +250,7 @@ function parseNonNegativeInteger(input: ConfigureInput, line: Directive | undefi
   return Number(value)
 }
 
-function parseNonNegativeNumber(input: ConfigureInput, line: Directive | undefined, name: string): number {
+function nonNegativeNumber(input: ConfigureInput, line: Directive | undefined, name: string): number {
   const token = line?.args[0]
   if (line === undefined || token === undefined) return 0
   const value = Number(token.text)

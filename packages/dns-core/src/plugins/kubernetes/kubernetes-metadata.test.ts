@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createZoneIndex } from '../../kube/zone-index.ts'
 import { queryOf } from '../../message/query.ts'
-import { addKubernetesMetadata } from './kubernetes-metadata.ts'
+import { kubernetesMetadata } from './kubernetes-metadata.ts'
 
 it.each([
   ['a Pod', '10.244.1.5', ['kubernetes/client-namespace', 'kubernetes/client-pod-name']],
@@ -15,6 +15,6 @@ it.each([
   index.apply({ kind: 'Pod', namespace: 'shop', name: 'tea', object }, 0)
   const labels = new Map()
   const query = queryOf('a.test.', 1, { client: { address, port: 4000 } })
-  addKubernetesMetadata(index, { podMode: 'verified', zones: ['cluster.local.'] }, query, labels)
+  kubernetesMetadata(index, { podMode: 'verified', zones: ['cluster.local.'] }, query, labels)
   expect([...labels.keys()]).toEqual(names)
 })

@@ -3,22 +3,17 @@
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { ClusterPod } from '../../kube/cluster-objects.ts'
-import { type ParsedQueryName, parseQueryName } from '../../kube/request-name.ts'
+import { type NameRequest, parseRequestName } from '../../kube/request-name.ts'
 import type { ZoneIndex } from '../../kube/zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from '../../kube/zone-options.ts'
-import { foldName, longestMatchingZone } from '../../message/name.ts'
+import { foldName, longestZone } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
 
 /**
  * Adds to `labels` the metadata about the Pod that sent a query, and about the parts of the queried name. For example,
  * `web.shop.svc.cluster.local` sets `kubernetes/service` to `web` and `kubernetes/namespace` to `shop`.
  */
-export function addKubernetesMetadata(
-  index: ZoneIndex,
-  options: ZoneOptions,
-  query: Query,
-  labels: MetadataLabels,
-): void {
+export function kubernetesMetadata(index: ZoneIndex, options: ZoneOptions, query: Query, labels: MetadataLabels): void {
   const set = (label: string, value: string): void => void labels.set(`kubernetes/${label}`, () => value)
   // The client Pod is found by its IP address, which requires `pods verified` in the Corefile.
   const pod = options.podMode === 'verified' ? firstPod(index, query.client.address) : undefined
@@ -28,33 +23,33 @@ export function addKubernetesMetadata(
     for (const [key, value] of Object.entries(pod.labels ?? {})) set(`client-label/${key}`, value)
   }
   const name = foldName(query.name)
-  const zone = longestMatchingZone(options.zones, name)
+  const zone = longestZone(options.zones, name)
   if (zone === undefined) return
   const isMulticluster = isMulticlusterZone(options, zone)
-  const parsedName = parseQueryName(name, zone, { isMulticluster, hasZonalNames: options.hasZonalNames })
-  if (parsedName.kind === 'invalid') {
+  const request = parseRequestName(name, zone, { isMulticluster, hasZonalNames: options.hasZonalNames })
+  if (request.kind === 'invalid') {
     set('parse-error', 'invalid query name')
     return
   }
-  const service = parsedName.kind === 'service' ? parsedName : undefined
-  set('port-name', service?.portName ?? '')
+  const service = request.kind === 'service' ? request : undefined
+  set('port-name', service?.port ?? '')
   set('protocol', service?.protocol ?? '')
   set('endpoint', service?.endpoint ?? '')
   // For a Pod name such as `10-0-0-1.shop.pod.cluster.local`, the `service` label is `10-0-0-1`.
-  set('service', parsedName.kind === 'pod' ? parsedName.pod : (service?.service ?? ''))
-  set('namespace', parsedName.kind === 'apex' ? '' : parsedName.namespace)
-  set('kind', kindLabelOf(parsedName))
+  set('service', request.kind === 'pod' ? request.pod : (service?.service ?? ''))
+  set('namespace', request.kind === 'apex' ? '' : request.namespace)
+  set('kind', kindLabelOf(request))
   if (isMulticluster) set('cluster', service?.cluster ?? '')
   // A zonal name, such as `us-east-1a.pin._zone.web.shop.svc.cluster.local`, selects endpoints by topology zone. The
   // `zone` label is that topology zone, not the DNS zone.
-  if (options.hasZonalNames) set('zone', service?.zonalPrefix?.topologyZone ?? '')
+  if (options.hasZonalNames) set('zone', service?.zonal?.topologyZone ?? '')
 }
 
 /** Returns `svc` or `pod`, whichever precedes the DNS zone, or an empty string if the name has no namespace. */
-function kindLabelOf(parsedName: ParsedQueryName): string {
-  if (parsedName.kind === 'apex') return ''
-  if (parsedName.kind === 'namespace') return parsedName.kindLabel
-  return parsedName.kind === 'pod' ? 'pod' : 'svc'
+function kindLabelOf(request: NameRequest): string {
+  if (request.kind === 'apex') return ''
+  if (request.kind === 'namespace') return request.tree
+  return request.kind === 'pod' ? 'pod' : 'svc'
 }
 
 function firstPod(index: ZoneIndex, address: string): ClusterPod | undefined {

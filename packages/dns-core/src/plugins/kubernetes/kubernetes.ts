@@ -2,33 +2,33 @@
 // of cluster objects to the lookup, and handles `fallthrough`. The rules for names and records are in `kube/`.
 // `Ports` is the interface through which plugins do I/O, such as reading files and watching the cluster.
 
+import { anyArguments } from '../../chain/arity.ts'
 import type { Plugin } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
-import type { ZoneLookupContext } from '../../kube/find-entries.ts'
-import { lookupInZone, type ZoneLookupResult } from '../../kube/lookup.ts'
-import { clusterSoaRecord } from '../../kube/soa.ts'
+import { type LookupResult, lookupZone, type ZoneLookup } from '../../kube/lookup.ts'
+import { soaRecord } from '../../kube/soa.ts'
 import { createZoneIndex, type ZoneIndex } from '../../kube/zone-index.ts'
 import { listZone } from '../../kube/zone-listing.ts'
-import { foldName, isAnyZoneAtOrBelow, joinName, longestMatchingZone, type Name } from '../../message/name.ts'
-import { failOutcome, next, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
+import { foldName, hasZoneUnder, joinName, longestZone, type Name } from '../../message/name.ts'
+import { failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { rcode } from '../../message/record-types.ts'
 import { authoritativeReply, type Reply } from '../../message/reply.ts'
 import { searchDomainsOf } from '../shared/resolv-conf.ts'
 import { fallsThrough } from '../shared/zone-arguments.ts'
 import { configureKubernetes, type KubernetesConfig, kubernetesProperties } from './kubernetes-config.ts'
-import { addKubernetesMetadata } from './kubernetes-metadata.ts'
+import { kubernetesMetadata } from './kubernetes-metadata.ts'
 
 export const kubernetes: PluginDefinition<KubernetesConfig> = definePlugin({
   name: 'kubernetes',
   summary: 'Answers the names of a cluster: services, endpoints, pods and their reverse names.',
   syntax: '[ZONES...]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   properties: kubernetesProperties,
   isOnce: true,
   configure: configureKubernetes,
-  create: (config, ports) => createKubernetesPlugin(config, ports),
+  create: (config, ports) => createKubernetes(config, ports),
 })
 
 /** A running kubernetes plugin, with its index and settings. */
@@ -42,7 +42,7 @@ export function isKubernetes(plugin: Plugin): plugin is KubernetesPlugin {
   return 'index' in plugin && 'config' in plugin
 }
 
-function createKubernetesPlugin(config: KubernetesConfig, ports: Ports): KubernetesPlugin {
+function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlugin {
   const { options } = config
   // Use the index of cluster objects that the server process maintains, if it offers one. Otherwise fill a new index.
   // `hasZonalNames` enables names that select endpoints by topology zone, so the index must then store those zones.
@@ -55,32 +55,24 @@ function createKubernetesPlugin(config: KubernetesConfig, ports: Ports): Kuberne
     index,
     config,
     handle(query, context) {
-      const zone = longestMatchingZone(options.zones, foldName(query.name))
+      const zone = longestZone(options.zones, foldName(query.name))
       if (zone === undefined) return next
       // The zone in the letter case of the query, which the names in the reply keep.
-      const zoneInQueryCase = zone === '.' ? '.' : query.name.slice(query.name.length - zone.length)
-      const { lookup: lookupOutsideZone, answeredBy } = context
+      const queryZone = zone === '.' ? '.' : query.name.slice(query.name.length - zone.length)
+      const { lookup, answeredBy } = context
       // `lookup` resolves CNAME targets through the whole server. `answeredBy` tells other plugins how the reply was
       // produced. Record the targets there, so that the cache evicts the reply when one of them changes.
-      const onCnameTarget = (target: Name): void => {
+      const onAlias = (target: Name): void => {
         answeredBy.aliases = [...(answeredBy.aliases ?? []), target]
       }
-      const zoneLookup: ZoneLookupContext = {
-        index,
-        options,
-        localAddresses,
-        zone,
-        zoneInQueryCase,
-        lookupOutsideZone,
-        onCnameTarget,
-      }
-      // The result may be a promise. `whenResolved` waits only if it is one.
-      return whenResolved(lookupInZone(zoneLookup, query), (result) => outcomeOf(result, zoneLookup, config, query))
+      const zoneLookup: ZoneLookup = { index, options, localAddresses, zone, queryZone, lookup, onAlias }
+      // The result may be a promise. `whenReady` waits only if it is one.
+      return whenReady(lookupZone(zoneLookup, query), (result) => outcomeOf(result, zoneLookup, config, query))
     },
     isReady: () => index.hasSynced(),
     // For `autopath @kubernetes`: the search path of the client's Pod. The final `''` stands for the bare name.
     searchPath(query) {
-      const zone = longestMatchingZone(options.zones, foldName(query.name))
+      const zone = longestZone(options.zones, foldName(query.name))
       // Only `pods verified` watches Pods, which is needed to find the client's namespace.
       if (zone === undefined || options.podMode !== 'verified') return []
       // If several Pods have the client's address, the first is used.
@@ -92,19 +84,17 @@ function createKubernetesPlugin(config: KubernetesConfig, ports: Ports): Kuberne
     },
     transfer(zone) {
       // COMPAT: a name below a zone can be transferred as if it were a zone itself (CoreDNS plugin/kubernetes/xfr.go).
-      return longestMatchingZone(options.zones, zone) === undefined
-        ? undefined
-        : listZone(index, options, zone, localAddresses)
+      return longestZone(options.zones, zone) === undefined ? undefined : listZone(index, options, zone, localAddresses)
     },
-    metadata: (query, labels) => addKubernetesMetadata(index, options, query, labels),
+    metadata: (query, labels) => kubernetesMetadata(index, options, query, labels),
     close: () => watch.close(),
     // The server may resend stored responses to repeated queries without calling this plugin.
     isTransparent: true,
     // Whether one stored NXDOMAIN may answer all names at or below `suffix`. It may if none of the plugin's zones
     // begins at or below the suffix, and none of those names falls through.
     treatsAlike: (suffix) =>
-      !isAnyZoneAtOrBelow(suffix, options.zones) &&
-      !isAnyZoneAtOrBelow(suffix, config.fallthrough) &&
+      !hasZoneUnder(suffix, options.zones) &&
+      !hasZoneUnder(suffix, config.fallthrough) &&
       !fallsThrough(config.fallthrough, suffix),
   }
 }
@@ -118,29 +108,24 @@ function createUnsharedIndex(
   return { index, close: () => watch.close() }
 }
 
-function outcomeOf(
-  result: ZoneLookupResult,
-  zoneLookup: ZoneLookupContext,
-  config: KubernetesConfig,
-  query: Query,
-): Outcome {
+function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: KubernetesConfig, query: Query): Outcome {
   switch (result.kind) {
     case 'records':
-      return replyOutcome({ ...authoritativeReply(result.answer, result.additional), truncated: result.truncated })
+      return replied({ ...authoritativeReply(result.answer, result.additional), truncated: result.truncated })
     case 'nodata':
-      return replyOutcome(negativeReply(zoneLookup))
+      return replied(negativeReply(zoneLookup))
     case 'nxdomain': {
       if (fallsThrough(config.fallthrough, query.name)) return next
       // Until the initial lists have arrived, a name may exist without being in the index yet.
       const code = zoneLookup.index.hasSynced() ? rcode.NXDOMAIN : rcode.SERVFAIL
-      return replyOutcome({ ...negativeReply(zoneLookup), rcode: code })
+      return replied({ ...negativeReply(zoneLookup), rcode: code })
     }
     case 'refused':
-      return failOutcome(rcode.REFUSED)
+      return failed(rcode.REFUSED)
   }
 }
 
 /** Returns a reply without answers, which has the zone's SOA record in its authority section. */
-function negativeReply({ index, options, zone, zoneInQueryCase }: ZoneLookupContext): Reply {
-  return authoritativeReply([], [], [clusterSoaRecord(index, options, zone, zoneInQueryCase)])
+function negativeReply({ index, options, zone, queryZone }: ZoneLookup): Reply {
+  return authoritativeReply([], [], [soaRecord(index, options, zone, queryZone)])
 }

@@ -10,12 +10,11 @@ import { absoluteName, foldName, type Name } from '../../message/name.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rrType } from '../../message/record-types.ts'
 import { FollowedFile } from '../shared/followed-file.ts'
-import { readDurationArgument } from '../shared/number-arguments.ts'
 import { pollEvery } from '../shared/poll-every.ts'
-import { pathAtRoot } from '../shared/zone-arguments.ts'
+import { durationArgument, pathAtRoot } from '../shared/zone-arguments.ts'
 
 /** The weight file and its reload interval. */
-export interface WeightFileConfig {
+export interface WeightedSource {
   readonly path: string
   /** 0 disables reloading. */
   readonly reloadMs: number
@@ -25,7 +24,7 @@ export interface WeightFileConfig {
 type WeightTable = ReadonlyMap<Name, ReadonlyMap<string, number>>
 
 /** The weights of a file, which are reloaded when it changes. */
-export interface WeightedPolicy {
+export interface Weights {
   /** Reorders the records so that an address picked at random by weight comes before the other addresses. */
   arrange(records: readonly DnsRecord[]): readonly DnsRecord[]
   /** Set if the file was invalid at startup, which prevents the server from starting. */
@@ -39,12 +38,12 @@ const defaultReloadMs = 30_000
 const defaultWeight = 1
 
 /** Builds the settings from the directive's file argument and `reload` value. */
-export function parseWeightFileConfig(
+export function weightedSource(
   input: ConfigureInput,
   file: string,
   reload: DirectiveToken | undefined,
-): WeightFileConfig {
-  const reloadMs = readDurationArgument(input, reload) ?? defaultReloadMs
+): WeightedSource {
+  const reloadMs = durationArgument(input, reload) ?? defaultReloadMs
   if (reloadMs < 0 && reload !== undefined) input.fail(`invalid reload duration '${reload.text}'`, reload)
   return { path: pathAtRoot(input.block.root, file), reloadMs }
 }
@@ -53,7 +52,7 @@ export function parseWeightFileConfig(
  * Loads the weight file and polls it for changes. If a changed file is invalid, the previous weights stay active.
  * `ports` provides file access, timers, logging and random numbers.
  */
-export function createWeightedPolicy({ path, reloadMs }: WeightFileConfig, ports: Ports): WeightedPolicy {
+export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports): Weights {
   let table: WeightTable = new Map()
   const file = new FollowedFile()
   // Returns an error message if the file is invalid. An unreadable file only causes a warning.
@@ -75,7 +74,7 @@ export function createWeightedPolicy({ path, reloadMs }: WeightFileConfig, ports
   const poll = (): void => {
     const error = loadIfChanged()
     if (error === undefined) return
-    file.markLoadFailed(ports) // Counts the failed reload in the metrics.
+    file.fail(ports) // Counts the failed reload in the metrics.
     ports.log('error', `plugin/loadbalance: ${error}`)
   }
   const startError = loadIfChanged()

@@ -2,19 +2,20 @@
 // first record.
 
 import { type Cidr, contains, parseCidr, parseIp } from '@kubewire/kube-model'
+import { anyArguments, oneArgument } from '../../chain/arity.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { editReply } from '../../message/outcome.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { shuffle } from '../shared/shuffle.ts'
-import { createWeightedPolicy, parseWeightFileConfig, type WeightFileConfig } from './loadbalance-weights.ts'
+import { createWeights, type WeightedSource, weightedSource } from './loadbalance-weights.ts'
 
 interface LoadbalanceConfig {
-  /** Addresses inside these prefixes come first, in the order of the prefixes. Ignored if `weightFile` is set. */
-  readonly preferredCidrs: readonly Cidr[]
+  /** Addresses inside these prefixes come first, in the order of the prefixes. Ignored if `weighted` is set. */
+  readonly preferred: readonly Cidr[]
   /** The settings of the weight file. Set only if the policy is `weighted`. */
-  readonly weightFile?: WeightFileConfig
+  readonly weighted?: WeightedSource
 }
 
 export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
@@ -24,22 +25,21 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
   args: { min: 0, max: 2 },
   properties: {
     reload: {
-      min: 1,
-      max: 1,
+      ...oneArgument,
       syntax: 'DURATION',
       summary: 'How often the weight file is checked for changes, default 30s.',
     },
-    prefer: { min: 0, max: Number.POSITIVE_INFINITY, syntax: 'CIDR...', summary: 'These addresses come first.' },
+    prefer: { ...anyArguments, syntax: 'CIDR...', summary: 'These addresses come first.' },
   },
   configure: configureLoadbalance,
-  create({ preferredCidrs, weightFile }, ports) {
-    const weightedPolicy = weightFile === undefined ? undefined : createWeightedPolicy(weightFile, ports)
+  create({ preferred, weighted }, ports) {
+    const weights = weighted === undefined ? undefined : createWeights(weighted, ports)
     const arrange = (records: readonly DnsRecord[]): readonly DnsRecord[] => {
       if (records.length < 2) return records
-      if (weightedPolicy !== undefined) return weightedPolicy.arrange(records)
-      return arrangeRecords(records, preferredCidrs, ports.random)
+      if (weights !== undefined) return weights.arrange(records)
+      return arrangeRecords(records, preferred, ports.random)
     }
-    const isRoundRobin = weightFile === undefined && preferredCidrs.length === 0
+    const isRoundRobin = weighted === undefined && preferred.length === 0
     return {
       // Two optimizations keep records in wire format ("encoded"), where addresses can be rotated but not sorted. That
       // is enough for round robin, but not for `weighted` or `prefer`:
@@ -50,8 +50,8 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
       isWrapper: true, // `handle` always calls the later plugins.
       // This plugin handles all names in the same way, so the server may reuse one stored NXDOMAIN for a whole subtree.
       treatsAlike: () => true,
-      startError: weightedPolicy?.startError,
-      close: () => weightedPolicy?.close(),
+      startError: weights?.startError,
+      close: () => weights?.close(),
       handle(query, context) {
         return editReply(context.next(query), (reply) => {
           // Errors and zone transfers are left as they are.
@@ -77,15 +77,15 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
 })
 
 function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
-  const preferredCidrs: Cidr[] = []
-  let weightFile: WeightFileConfig | undefined
+  const preferred: Cidr[] = []
+  let weighted: WeightedSource | undefined
   for (const directive of input.directives) {
     const [policy, file] = directive.args
     const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
     const argumentsOf = (name: string): DirectiveToken[] => lines(name).flatMap((line) => line.args)
     if (policy?.text === 'weighted') {
       if (file === undefined) input.fail('missing weight file argument', policy)
-      else weightFile = parseWeightFileConfig(input, file.text, argumentsOf('reload')[0])
+      else weighted = weightedSource(input, file.text, argumentsOf('reload')[0])
     } else {
       if (policy !== undefined && policy.text !== 'round_robin') input.failPlain(`unknown policy: ${policy.text}`)
       else if (file !== undefined) input.fail('unknown property for round_robin', file)
@@ -95,42 +95,40 @@ function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
       const cidr = parseCidr(arg.text)
       if (cidr === undefined)
         input.fail(`invalid CIDR ${JSON.stringify(arg.text)}: invalid CIDR address: ${arg.text}`, arg)
-      else preferredCidrs.push(cidr)
+      else preferred.push(cidr)
     }
   }
-  return { preferredCidrs, ...(weightFile === undefined ? {} : { weightFile }) }
+  return { preferred, ...(weighted === undefined ? {} : { weighted }) }
 }
 
 /**
  * Orders records as CNAMEs, other types, addresses and MX, and shuffles the last two groups (CoreDNS
- * plugin/loadbalance/loadbalance.go). Addresses inside the `preferredCidrs` prefixes then move ahead of the other
- * addresses.
+ * plugin/loadbalance/loadbalance.go). Addresses inside the `preferred` prefixes then move ahead of the other addresses.
  */
 function arrangeRecords(
   records: readonly DnsRecord[],
-  preferredCidrs: readonly Cidr[],
+  preferred: readonly Cidr[],
   random: () => number,
 ): readonly DnsRecord[] {
-  const cnameRecords: DnsRecord[] = []
+  const aliases: DnsRecord[] = []
   const others: DnsRecord[] = []
   const addresses: DnsRecord[] = []
-  const mxRecords: DnsRecord[] = []
+  const exchangers: DnsRecord[] = []
   for (const record of records) {
-    if (record.type === rrType.CNAME) cnameRecords.push(record)
+    if (record.type === rrType.CNAME) aliases.push(record)
     else if (record.type === rrType.A || record.type === rrType.AAAA) addresses.push(record)
-    else if (record.type === rrType.MX) mxRecords.push(record)
+    else if (record.type === rrType.MX) exchangers.push(record)
     else others.push(record)
   }
   shuffle(addresses, random)
-  shuffle(mxRecords, random)
-  if (preferredCidrs.length > 0)
-    addresses.sort((a, b) => preferenceRank(a, preferredCidrs) - preferenceRank(b, preferredCidrs))
-  return addresses.length === records.length ? addresses : [...cnameRecords, ...others, ...addresses, ...mxRecords]
+  shuffle(exchangers, random)
+  if (preferred.length > 0) addresses.sort((a, b) => rank(a, preferred) - rank(b, preferred))
+  return addresses.length === records.length ? addresses : [...aliases, ...others, ...addresses, ...exchangers]
 }
 
 /** Returns the index of the first prefix that contains the record's address. Other addresses rank last. */
-function preferenceRank(record: DnsRecord, preferredCidrs: readonly Cidr[]): number {
+function rank(record: DnsRecord, preferred: readonly Cidr[]): number {
   const ip = record.data.kind === 'address' ? parseIp(record.data.address) : undefined
-  const index = ip === undefined ? -1 : preferredCidrs.findIndex((cidr) => contains(cidr, ip))
-  return index < 0 ? preferredCidrs.length : index
+  const index = ip === undefined ? -1 : preferred.findIndex((cidr) => contains(cidr, ip))
+  return index < 0 ? preferred.length : index
 }

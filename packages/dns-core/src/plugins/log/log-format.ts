@@ -3,7 +3,7 @@
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import { foldName } from '../../message/name.ts'
-import { maxReplyBytesOf, type Query } from '../../message/query.ts'
+import { type Query, replyLimit } from '../../message/query.ts'
 import { className, rcodeName, rrClass, typeName } from '../../message/record-types.ts'
 import type { Reply } from '../../message/reply.ts'
 
@@ -24,16 +24,16 @@ export const commonFormat =
 /** The format that `{combined}` expands to. */
 export const combinedFormat: string = `${commonFormat} "{>opcode}"`
 
-type PlaceholderGetter = (entry: LogEntry) => string | number | boolean
+type Field = (entry: LogEntry) => string | number | boolean
 
 /** Compiles a format into a function. A missing value prints as `-`, and an unknown placeholder is left unchanged. */
 export function compileLogFormat(format: string): (entry: LogEntry) => string {
-  const parts = format.split(/\{([^{}]*)\}/).map((text, i): string | PlaceholderGetter => {
+  const parts = format.split(/\{([^{}]*)\}/).map((text, i): string | Field => {
     // `split` puts literal text at even indexes, and placeholder names at odd ones.
     if (i % 2 === 0) return text
     // `{/PLUGIN/NAME}` is a metadata label.
     if (text.startsWith('/')) return ({ metadata }) => metadata.get(text.slice(1))?.() ?? '-'
-    return Object.hasOwn(placeholders, text) ? placeholders[text as keyof typeof placeholders] : `{${text}}`
+    return Object.hasOwn(fields, text) ? fields[text as keyof typeof fields] : `{${text}}`
   })
   return (entry) => {
     let line = ''
@@ -43,21 +43,21 @@ export function compileLogFormat(format: string): (entry: LogEntry) => string {
 }
 
 /** Returns the fields that describe a query and its response when the log is written as JSON (CoreDNS plugin/log). */
-export function jsonLogFields(entry: LogEntry): { readonly [name: string]: string | number | boolean | null } {
+export function logFields(entry: LogEntry): { readonly [name: string]: string | number | boolean | null } {
   const { query, reply } = entry
   return {
     plugin: 'log',
     client_ip: query.client.address,
     client_port: query.client.port,
-    qname: placeholders.name(entry),
-    qtype: placeholders.type(entry),
-    qclass: placeholders.class(entry),
-    protocol: placeholders.proto(entry),
+    qname: fields.name(entry),
+    qtype: fields.type(entry),
+    qclass: fields.class(entry),
+    protocol: fields.proto(entry),
     id: query.id,
     opcode: query.opcode,
     request_size: entry.queryBytes,
-    dnssec_ok: placeholders['>do'](entry),
-    bufsize: maxReplyBytesOf(query),
+    dnssec_ok: fields['>do'](entry),
+    bufsize: replyLimit(query),
     rcode: reply === undefined ? null : rcodeText(reply.rcode),
     response_size: entry.replyBytes,
     duration_seconds: entry.durationMs / 1000,
@@ -65,7 +65,7 @@ export function jsonLogFields(entry: LogEntry): { readonly [name: string]: strin
 }
 
 /** The placeholders, by name. A leading `>` is part of the name: CoreDNS marks DNS header and EDNS fields with it. */
-const placeholders = {
+const fields = {
   remote: ({ query }) => bracketed(query.client.address),
   port: ({ query }) => query.client.port,
   local: ({ query }) => bracketed(query.local.address),
@@ -81,9 +81,9 @@ const placeholders = {
   '>id': ({ query }) => query.id,
   '>opcode': ({ query }) => query.opcode,
   '>do': ({ query }) => query.edns?.dnssecOk ?? false,
-  '>bufsize': ({ query }) => maxReplyBytesOf(query),
+  '>bufsize': ({ query }) => replyLimit(query),
   '>rflags': ({ query, reply }) => (reply === undefined ? '-' : flagsOf(query, reply)),
-} satisfies { readonly [placeholder: string]: PlaceholderGetter }
+} satisfies { readonly [placeholder: string]: Field }
 
 /** Returns the name of a response code. COMPAT: CoreDNS prints a code without a name as `12`, not as `RCODE12`. */
 function rcodeText(code: number): string {

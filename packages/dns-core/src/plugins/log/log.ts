@@ -4,30 +4,26 @@
 // server may also store the bytes of a response ("pre-encode" it), and resend them without running any plugin. It calls
 // `loggerFor` when it stores the response, and calls the returned logger each time it resends that response.
 
+import { anyArguments } from '../../chain/arity.ts'
 import type { Context, QueryLogger } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import type { Directive } from '../../corefile/directive.ts'
-import {
-  absoluteName,
-  foldName,
-  isAnyZoneAtOrBelow,
-  longestMatchingZone,
-  type Name,
-  nameSizeBytes,
-} from '../../message/name.ts'
-import { type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
-import type { Query } from '../../message/query.ts'
-import { emptyReply, type Reply } from '../../message/reply.ts'
+import { absoluteName, foldName, hasZoneUnder, longestZone, type Name, nameBytes } from '../../message/name.ts'
+import { type Outcome, replied, whenReady } from '../../message/outcome.ts'
+import { type Query, questionBytes } from '../../message/query.ts'
+import { opcode, rcode, rrType } from '../../message/record-types.ts'
+import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
-import { truncateReply } from '../../wire/writer.ts'
-import { combinedFormat, commonFormat, compileLogFormat, jsonLogFields, type LogEntry } from './log-format.ts'
-import { classByReplyType, type LogClass, loggedQueryBytes, replyType, untruncatedLength } from './logged-values.ts'
+import { encodeReply, truncateReply } from '../../wire/writer.ts'
+import { combinedFormat, commonFormat, compileLogFormat, type LogEntry, logFields } from './log-format.ts'
+
+type LogClass = 'success' | 'denial' | 'error' | 'all'
 
 interface LogRule {
   readonly zones: readonly Name[]
   readonly format: string
-  printLine(entry: LogEntry): string
+  print(entry: LogEntry): string
   readonly classes: readonly LogClass[]
 }
 
@@ -35,7 +31,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
   name: 'log',
   summary: 'Writes one line for each query.',
   syntax: '[NAMES...] [FORMAT]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   properties: {
     class: { min: 1, max: 99, syntax: 'success|denial|error|all...', summary: 'Which replies are logged.' },
   },
@@ -45,8 +41,8 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
       const rule = ruleFor(rules, query)
       if (rule === undefined) return context.next(query)
       const startMs = ports.nowMs()
-      return whenResolved(context.next(query), (outcome) => {
-        classifyAndLog(rule, query, outcome, context, ports, startMs)
+      return whenReady(context.next(query), (outcome) => {
+        writeLine(rule, query, outcome, context, ports, startMs)
         return outcome
       })
     },
@@ -58,7 +54,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
     acceptsEncoded: true,
     // Reports whether one pre-encoded NXDOMAIN may answer all names below `suffix`. It may not if a rule's zone is at
     // or below `suffix`, because that rule might apply to only some of those names.
-    treatsAlike: (suffix) => !rules.some(({ zones }) => isAnyZoneAtOrBelow(suffix, zones)),
+    treatsAlike: (suffix) => !rules.some(({ zones }) => hasZoneUnder(suffix, zones)),
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)
       if (rule === undefined || !logsClass(rule, classByReplyType[replyType(query, reply)])) return undefined
@@ -68,12 +64,11 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
         authority: emptyReply.authority,
         additional: emptyReply.additional,
       }
-      const bytesWithoutName = untruncatedLength(query, reply) - nameSizeBytes(query.name)
-      return createPreEncodedLogger(rule, replyHeader, bytesWithoutName, ports)
+      const bytesWithoutName = untruncatedLength(query, reply) - nameBytes(query.name)
+      return preEncodedLogger(rule, replyHeader, bytesWithoutName, ports)
     },
     metadata(_query, labels) {
-      // The `metadata` plugin calls this before the query is answered. `classifyAndLog` sets the real values
-      // afterwards.
+      // The `metadata` plugin calls this before the query is answered. `writeLine` sets the real values afterwards.
       for (const label of ['log/type', 'log/class']) labels.set(label, () => '')
     },
   }),
@@ -101,14 +96,14 @@ function parseRule(input: ConfigureInput, directive: Directive): LogRule {
   return {
     zones: names.length === 0 ? ['.'] : names.map((name) => foldName(absoluteName(name))),
     format,
-    printLine: compileLogFormat(format),
+    print: compileLogFormat(format),
     classes: classes.length === 0 ? ['all'] : classes,
   }
 }
 
 function ruleFor(rules: readonly LogRule[], query: Query): LogRule | undefined {
   const name = foldName(query.name)
-  return rules.find(({ zones }) => longestMatchingZone(zones, name) !== undefined)
+  return rules.find(({ zones }) => longestZone(zones, name) !== undefined)
 }
 
 function logsClass(rule: LogRule, logClass: LogClass): boolean {
@@ -121,22 +116,22 @@ const noLabels: Context['metadata'] = new Map()
  * Returns the logger of a pre-encoded response. It retains only the reply's header, and its size without the query
  * name, which varies because one NXDOMAIN may answer many names.
  */
-function createPreEncodedLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
+function preEncodedLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
   return (query) => {
-    const queryBytes = query.edns === undefined ? query.sizeBytes : loggedQueryBytes(query, query, replyOutcome(reply))
-    const replyBytes = bytesWithoutName + nameSizeBytes(query.name)
-    emitLogLine(rule, { query, queryBytes, reply, replyBytes, durationMs: 0, metadata: noLabels }, ports)
+    const queryBytes = query.edns === undefined ? query.sizeBytes : loggedQueryBytes(query, query, replied(reply))
+    const replyBytes = bytesWithoutName + nameBytes(query.name)
+    emit(rule, { query, queryBytes, reply, replyBytes, durationMs: 0, metadata: noLabels }, ports)
   }
 }
 
 /** Outputs a log line. If the host program supplies `ports.logQuery`, it also gets the fields, for a JSON log. */
-function emitLogLine(rule: LogRule, entry: LogEntry, ports: Ports): void {
-  if (ports.logQuery === undefined) ports.log('info', rule.printLine(entry))
-  else ports.logQuery(rule.printLine(entry), jsonLogFields(entry))
+function emit(rule: LogRule, entry: LogEntry, ports: Ports): void {
+  if (ports.logQuery === undefined) ports.log('info', rule.print(entry))
+  else ports.logQuery(rule.print(entry), logFields(entry))
 }
 
 /** Classifies the later plugins' outcome, and logs the query if the rule selects that class. */
-function classifyAndLog(
+function writeLine(
   rule: LogRule,
   query: Query,
   outcome: Outcome,
@@ -166,7 +161,7 @@ function classifyAndLog(
     durationMs: ports.nowMs() - startMs,
     metadata: context.metadata,
   }
-  emitLogLine(rule, entry, ports)
+  emit(rule, entry, ports)
 }
 
 function repliesOf(outcome: Outcome): readonly Reply[] {
@@ -180,5 +175,63 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
     case 'drop':
     case 'next':
       return []
+  }
+}
+
+/**
+ * Returns the query size that CoreDNS would log. COMPAT: if the reply has no OPT record, CoreDNS attaches the query's
+ * OPT record to it, and removes from that shared record the options that it does not echo (request.SizeAndDo). The
+ * query is measured afterwards, so those options do not count.
+ */
+function loggedQueryBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
+  // The bytes of the query apart from its header, question and OPT record.
+  const otherRecordBytes = query.sizeBytes - questionBytes(query)
+  const { edns } = rewrittenQuery
+  if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop')
+    return otherRecordBytes + questionBytes(rewrittenQuery)
+  const reply = outcome.kind === 'reply' ? outcome.reply : undefined
+  const replyHasOpt = reply?.ednsOptions !== undefined
+  const echoedOptions = reply?.repeatedOptions ?? []
+  const options = replyHasOpt ? edns.options : echoedOptions
+  return otherRecordBytes + questionBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
+}
+
+/** Returns the size of a reply without compression, truncation or the OPT record that the server adds. */
+function untruncatedLength(query: Query, reply: Reply): number {
+  const { edns: _edns, ...queryWithoutEdns } = query
+  const { repeatedOptions: _options, ...replyWithoutEcho } = reply
+  return encodeReply({ ...queryWithoutEdns, transport: 'tcp' }, replyWithoutEcho).length
+}
+
+const classByReplyType = {
+  NOERROR: 'success',
+  DELEGATION: 'success',
+  NXDOMAIN: 'denial',
+  NODATA: 'denial',
+  SERVERERROR: 'error',
+  META: 'error',
+  OTHERERROR: 'error',
+} as const
+
+/** Classifies a reply, with the type names of CoreDNS (plugin/pkg/response). */
+function replyType(query: Query, reply: Reply | undefined): keyof typeof classByReplyType {
+  if (reply === undefined) return 'OTHERERROR'
+  if (query.opcode === opcode.NOTIFY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'META'
+  const hasAnswer = hasAnswers(reply)
+  // A wire-format reply without answers always consists of one SOA record.
+  const authorityHas = (type: number): boolean =>
+    reply.encoded === undefined ? reply.authority.some((record) => record.type === type) : type === rrType.SOA
+  switch (reply.rcode) {
+    case rcode.NOERROR:
+      if (hasAnswer) return 'NOERROR'
+      if (authorityHas(rrType.SOA)) return 'NODATA'
+      return authorityHas(rrType.NS) ? 'DELEGATION' : 'NOERROR'
+    case rcode.NXDOMAIN:
+      return hasAnswer ? 'OTHERERROR' : 'NXDOMAIN'
+    case rcode.SERVFAIL:
+    case rcode.NOTIMP:
+      return 'SERVERERROR'
+    default:
+      return 'OTHERERROR'
   }
 }

@@ -1,5 +1,5 @@
 // Defines the parsed rules of the `rewrite` plugin. A rule changes a query, and may also ask for edits to the reply,
-// for example to restore the name that the client asked for. `applyReplyEdits` applies those edits.
+// for example to restore the name that the client asked for. `revertReply` applies those edits.
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { Name } from '../../message/name.ts'
@@ -15,7 +15,7 @@ import type { Reply } from '../../message/reply.ts'
  * - `rcode` replaces one response code with another.
  * - `cname` replaces the target of a CNAME in the answer. Its function returns `undefined` to keep the target.
  */
-export type ReplyEdit =
+export type ReplyRule =
   | { readonly kind: 'owner'; readonly rewrite: (name: Name) => Name }
   | { readonly kind: 'value'; readonly rewrite: (name: Name) => Name }
   | { readonly kind: 'ttl'; readonly min: number; readonly max: number }
@@ -32,7 +32,7 @@ export interface RevertedOption {
 /** The result of applying a rule: the modified query, and the edits to make to its reply. */
 export interface RuleEffect {
   readonly query: Query
-  readonly replyEdits: readonly ReplyEdit[]
+  readonly replyRules: readonly ReplyRule[]
   /**
    * Set if `query` must be used although the rule did not match. Later rules then run even if its `mode` is `stop`.
    * This happens when an `edns0 … replace` rule finds no option to replace, but may still have added an OPT record.
@@ -56,15 +56,9 @@ export interface RewriteRule {
   /** Whether the rule's effect depends on more than the query's name, type and class. */
   readonly dependsOnClient?: boolean
   /** A suffix of every name that the rule can match, if one is known. */
-  readonly requiredNameSuffix?: string
+  readonly nameEnding?: string
   /** Applies the rule. Returns `undefined` if it does not match. */
   apply(query: Query, metadata: MetadataLabels): RuleEffect | undefined
-}
-
-/** Reports whether a text has the form `PLUGIN/NAME` of a metadata label, a per-query value that a plugin provides. */
-export function isMetadataLabel(text: string): boolean {
-  const slash = text.indexOf('/')
-  return slash > 0 && slash < text.length - 1
 }
 
 /**
@@ -72,11 +66,11 @@ export function isMetadataLabel(text: string): boolean {
  * plugin/rewrite/reverter.go). It skips `cname` edits. The caller applies those, because the new target must be
  * resolved.
  */
-export function applyReplyEdits(reply: Reply, replyEdits: readonly ReplyEdit[]): Reply {
-  const reversed = [...replyEdits].reverse()
-  const editRecord = (record: DnsRecord): DnsRecord => reversed.reduce(applyToRecord, record)
+export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
+  const reversed = [...rules].reverse()
+  const edit = (record: DnsRecord): DnsRecord => reversed.reduce(applyToRecord, record)
   const code = reversed.reduce(
-    (value, replyEdit) => (replyEdit.kind === 'rcode' && replyEdit.from === value ? replyEdit.to : value),
+    (value, rule) => (rule.kind === 'rcode' && rule.from === value ? rule.to : value),
     reply.rcode,
   )
   // `saysDnssecOk` is the DO ("DNSSEC OK") bit of the reply's own OPT record. If unset, the query decides that bit.
@@ -85,32 +79,32 @@ export function applyReplyEdits(reply: Reply, replyEdits: readonly ReplyEdit[]):
     ...reply,
     ...(saysDnssecOk === undefined ? {} : { saysDnssecOk }),
     rcode: code,
-    authority: reply.authority.map(editRecord),
-    answer: reply.answer.map(editRecord),
-    additional: reply.additional.map(editRecord),
+    authority: reply.authority.map(edit),
+    answer: reply.answer.map(edit),
+    additional: reply.additional.map(edit),
   }
 }
 
 /**
- * Returns the DO bit after an edit. COMPAT: the bit is stored in the OPT record's TTL field, which CoreDNS's TTL rules
+ * Returns the DO bit after a rule. COMPAT: the bit is stored in the OPT record's TTL field, which CoreDNS's TTL rules
  * clamp like any other TTL. For example, a maximum TTL of 30 lowers the field from 0x8000 to 30, which clears the bit.
  */
-function clampDnssecOk(dnssecOk: boolean | undefined, replyEdit: ReplyEdit): boolean | undefined {
-  if (replyEdit.kind !== 'ttl' || dnssecOk === undefined) return dnssecOk
+function clampDnssecOk(dnssecOk: boolean | undefined, rule: ReplyRule): boolean | undefined {
+  if (rule.kind !== 'ttl' || dnssecOk === undefined) return dnssecOk
   const doBit = 0x8000
   const ttlField = dnssecOk ? doBit : 0
-  const clamped = Math.min(replyEdit.max, Math.max(replyEdit.min, ttlField))
+  const clamped = Math.min(rule.max, Math.max(rule.min, ttlField))
   return (clamped & doBit) !== 0
 }
 
-function applyToRecord(record: DnsRecord, replyEdit: ReplyEdit): DnsRecord {
-  switch (replyEdit.kind) {
+function applyToRecord(record: DnsRecord, rule: ReplyRule): DnsRecord {
+  switch (rule.kind) {
     case 'owner':
-      return { ...record, name: replyEdit.rewrite(record.name) }
+      return { ...record, name: rule.rewrite(record.name) }
     case 'value':
-      return rewriteNameInData(record, replyEdit.rewrite)
+      return rewriteNameInData(record, rule.rewrite)
     case 'ttl':
-      return { ...record, ttlSeconds: Math.min(replyEdit.max, Math.max(replyEdit.min, record.ttlSeconds)) }
+      return { ...record, ttlSeconds: Math.min(rule.max, Math.max(rule.min, record.ttlSeconds)) }
     case 'rcode':
     case 'cname':
       return record

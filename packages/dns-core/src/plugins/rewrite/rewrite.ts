@@ -1,26 +1,21 @@
 // The `rewrite` plugin: rewrites a query before later plugins see it, and edits their reply, for example to restore the
 // original name. rewrite-config.ts parses the rules. A rule that matches returns the changed query, and the edits for
-// the reply (`replyEdits`). The mode of a rule, `stop` or `continue`, says whether later rules still run.
+// the reply (`replyRules`). The mode of a rule, `stop` or `continue`, says whether later rules still run.
 //
 // An `edns0` rule changes the query's EDNS options. The options that an `edns0 local` rule names are then *echoed*,
 // which means copied into the reply. If the rule has the `revert` flag, its change is undone before they are copied.
 
+import { anyArguments } from '../../chain/arity.ts'
 import type { Context } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import { foldName, isValidName } from '../../message/name.ts'
-import { type Eventually, failOutcome, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
-import {
-  type EdnsOption,
-  estimateQuerySizeBytes,
-  exceedsCnameLimit,
-  type Query,
-  queryForCnameTarget,
-} from '../../message/query.ts'
+import { type Eventually, failed, type Outcome, replied, whenReady } from '../../message/outcome.ts'
+import { type EdnsOption, followingAlias, hasTooManyAliases, type Query, questionBytes } from '../../message/query.ts'
 import { nameRecord, targetOf } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { failureReply, type Reply } from '../../message/reply.ts'
-import { parseRewriteDirective } from './rewrite-config.ts'
-import { applyReplyEdits, type ReplyEdit, type RevertedOption, type RewriteRule } from './rewrite-rules.ts'
+import { rewriteRule } from './rewrite-config.ts'
+import { type ReplyRule, type RevertedOption, type RewriteRule, revertReply } from './rewrite-rules.ts'
 
 interface RewriteConfig {
   readonly rules: readonly RewriteRule[]
@@ -30,9 +25,9 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
   name: 'rewrite',
   summary: 'Rewrites queries and their responses.',
   syntax: '[continue|stop] FIELD [TYPE] FROM TO [OPTIONS]',
-  args: { min: 0, max: Number.POSITIVE_INFINITY },
+  args: anyArguments,
   properties: undefined,
-  configure: (input) => ({ rules: input.directives.map((directive) => parseRewriteDirective(input, directive)) }),
+  configure: (input) => ({ rules: input.directives.map((directive) => rewriteRule(input, directive)) }),
   create: ({ rules }) => ({
     handle: (query, context) => handleQuery(rules, query, context),
     // `ignores` lets the server resend a stored response to this query without calling the plugin. That is safe if no
@@ -44,16 +39,14 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
   }),
 })
 
-/**
- * Reports whether a rule might match a name that ends in `suffix`. Without a `requiredNameSuffix`, it may match any.
- */
-function mayMatchBelow({ requiredNameSuffix }: RewriteRule, suffix: string): boolean {
-  if (requiredNameSuffix === undefined) return true
-  return suffix.endsWith(requiredNameSuffix) || requiredNameSuffix.endsWith(suffix)
+/** Reports whether a rule might match a name that ends in `suffix`. Without a `nameEnding`, it may match any. */
+function mayMatchBelow({ nameEnding }: RewriteRule, suffix: string): boolean {
+  if (nameEnding === undefined) return true
+  return suffix.endsWith(nameEnding) || nameEnding.endsWith(suffix)
 }
 
 function handleQuery(rules: readonly RewriteRule[], query: Query, context: Context): Eventually<Outcome> {
-  const replyEdits: ReplyEdit[] = []
+  const replyRules: ReplyRule[] = []
   // Latest first, which is the order in which they are undone.
   const optionsToRevert: RevertedOption[] = []
   let rewrittenQuery = query
@@ -62,61 +55,44 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     const effect = rule.apply(rewrittenQuery, context.metadata)
     if (effect === undefined) continue
     if (!isValidName(effect.query.name)) {
-      return failOutcome(rcode.SERVFAIL, `invalid name after rewrite: ${effect.query.name}`)
+      return failed(rcode.SERVFAIL, `invalid name after rewrite: ${effect.query.name}`)
     }
     rewrittenQuery = effect.query
-    replyEdits.push(...effect.replyEdits)
+    replyRules.push(...effect.replyRules)
     if (effect.revertedOption !== undefined) optionsToRevert.unshift(effect.revertedOption)
     // An `edns0 … replace` rule that found no option to replace (`isNonMatch`) does not stop the later rules.
     hasStopped = rule.mode === 'stop' && !effect.isNonMatch
     if (hasStopped) break
   }
   if (rewrittenQuery !== query) {
-    rewrittenQuery = withUpdatedSize(rewrittenQuery, query)
+    rewrittenQuery = {
+      ...rewrittenQuery,
+      sizeBytes: query.sizeBytes + questionBytes(rewrittenQuery) - questionBytes(query),
+    }
     // `answeredBy` passes information back to earlier plugins, such as `log`.
     context.answeredBy.rewritten = rewrittenQuery
   }
   const echoedOptions = optionsToEcho(rules, query, rewrittenQuery, optionsToRevert)
   // COMPAT: a matching `stop` rule counts as an edit, so a failure becomes a reply below even if nothing is changed.
-  const editsReply = replyEdits.length > 0 || optionsToRevert.length > 0 || hasStopped
+  const editsReply = replyRules.length > 0 || optionsToRevert.length > 0 || hasStopped
   if (!editsReply && echoedOptions === undefined) return context.next(rewrittenQuery)
-  // `whenResolved` waits for the later plugins if they return a promise.
-  return whenResolved(context.next(rewrittenQuery), (outcome) => {
+  // `whenReady` waits for the later plugins if they return a promise. Their outcome is a `reply`, a `stream` of replies
+  // (a zone transfer), `fail` (only an rcode), `drop` (send nothing), or `next` (no plugin answered).
+  return whenReady(context.next(rewrittenQuery), (outcome) => {
+    if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
+    if (outcome.kind === 'stream') {
+      return { kind: 'stream', replies: outcome.replies.map((reply) => revertReply(reply, replyRules)) }
+    }
     if (outcome.kind === 'fail' && !editsReply) {
       return echoedOptions === undefined ? outcome : { ...outcome, repeatedOptions: echoedOptions }
     }
-    return editOutcome(outcome, replyEdits, echoedOptions, query, rewrittenQuery, context)
+    // Convert a failure to a reply, so that `rcode` rules apply to it.
+    const reply =
+      outcome.kind === 'reply' ? outcome.reply : failureToReply(outcome, rewrittenQuery, echoedOptions, context)
+    return whenReady(rewriteCnameTarget(reply, replyRules, rewrittenQuery, context), (resolvedReply) =>
+      replied(withEchoedOptions(revertReply(resolvedReply, replyRules), echoedOptions, query, rewrittenQuery)),
+    )
   })
-}
-
-/** Adjusts the size of a rewritten query by the bytes that the rules added to `original` or removed from it. */
-function withUpdatedSize(rewrittenQuery: Query, original: Query): Query {
-  const sizeBytes = original.sizeBytes + estimateQuerySizeBytes(rewrittenQuery) - estimateQuerySizeBytes(original)
-  return { ...rewrittenQuery, sizeBytes }
-}
-
-/**
- * Applies the reply edits to the outcome of the later plugins. That is a `reply`, a `stream` of replies (a zone
- * transfer), `fail` (only an rcode), `drop` (send nothing), or `next` (no plugin answered).
- */
-function editOutcome(
-  outcome: Outcome,
-  replyEdits: readonly ReplyEdit[],
-  echoedOptions: readonly EdnsOption[] | undefined,
-  query: Query,
-  rewrittenQuery: Query,
-  context: Context,
-): Eventually<Outcome> {
-  if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
-  if (outcome.kind === 'stream') {
-    return { kind: 'stream', replies: outcome.replies.map((reply) => applyReplyEdits(reply, replyEdits)) }
-  }
-  // Convert a failure to a reply, so that `rcode` rules apply to it.
-  const reply =
-    outcome.kind === 'reply' ? outcome.reply : failureToReply(outcome, rewrittenQuery, echoedOptions, context)
-  return whenResolved(rewriteCnameTarget(reply, replyEdits, rewrittenQuery, context), (resolvedReply) =>
-    replyOutcome(withEchoedOptions(applyReplyEdits(resolvedReply, replyEdits), echoedOptions, query, rewrittenQuery)),
-  )
 }
 
 /**
@@ -168,19 +144,19 @@ function failureToReply(
  */
 function rewriteCnameTarget(
   reply: Reply,
-  replyEdits: readonly ReplyEdit[],
+  rules: readonly ReplyRule[],
   query: Query,
   context: Context,
 ): Eventually<Reply> {
-  for (const replyEdit of replyEdits) {
-    if (replyEdit.kind !== 'cname') continue
+  for (const rule of rules) {
+    if (rule.kind !== 'cname') continue
     for (const [index, record] of reply.answer.entries()) {
       if (record.type !== rrType.CNAME) continue
       const oldTarget = targetOf(record) ?? ''
-      const target = replyEdit.rewrite(oldTarget)
+      const target = rule.rewrite(oldTarget)
       if (target === undefined || target === foldName(oldTarget)) continue
-      if (exceedsCnameLimit(query)) return reply
-      return whenResolved(context.lookup(queryForCnameTarget(query, target)), (targetReply) => {
+      if (hasTooManyAliases(query)) return reply
+      return whenReady(context.lookup(followingAlias(query, target)), (targetReply) => {
         if (targetReply === undefined) return reply
         const earlierCnames = reply.answer.slice(0, index).filter((r) => r.type === rrType.CNAME)
         const alias = nameRecord(record.name, rrType.CNAME, record.ttlSeconds, target)

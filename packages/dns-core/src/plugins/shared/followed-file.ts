@@ -1,6 +1,6 @@
 // Detects changes to a file that a DNS plugin polls, such as a zone file or a hosts file, and to the files that it
 // includes. At each poll, the plugin calls `beginLoad`. If that returns true, it loads the files: it calls `read` for
-// each one, and may call `markLoadFailed` if their content is invalid. `Ports` is the plugins' interface for I/O.
+// each one, and may call `fail` if their content is invalid. `Ports` is the plugins' interface for I/O.
 
 import type { Ports } from '../../chain/ports.ts'
 
@@ -45,12 +45,12 @@ export class FollowedFile {
     const error = ports.fileError?.(path)
     this.error = error?.message ?? `open ${path}: no such file or directory`
     const isUnreadable = error !== undefined && !error.isAbsent
-    if (this.#hasExisted || isUnreadable) this.markLoadFailed(ports)
+    if (this.#hasExisted || isUnreadable) this.fail(ports)
     return undefined
   }
 
   /** Marks the current load as failed, and counts it once in `coredns_reload_failed_total`. */
-  markLoadFailed(ports: Ports): void {
+  fail(ports: Ports): void {
     if (!this.isFailing) ports.metrics.add('coredns_reload_failed_total', [])
     this.isFailing = true
   }

@@ -5,11 +5,11 @@
 import { contains, parseCidr, parseIp } from '@kubewire/kube-model'
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { ExpressionValue } from '../../go/expression/builtins.ts'
-import { type ExpressionScope, evaluateExpression, findUnknownIdentifier } from '../../go/expression/evaluate.ts'
+import { type ExpressionScope, evaluate, unknownName } from '../../go/expression/evaluate.ts'
 import { type Expression, parseExpression } from '../../go/expression/parse-expression.ts'
-import { type ExpressionType, typeCheckExpression, type VariableTypes } from '../../go/expression/type-of-expression.ts'
+import { type NameTypes, typeOfExpression, type ValueType } from '../../go/expression/type-of-expression.ts'
 import { foldName } from '../../message/name.ts'
-import { maxReplyBytesOf, type Query } from '../../message/query.ts'
+import { type Query, replyLimit } from '../../message/query.ts'
 import { className, typeName } from '../../message/record-types.ts'
 
 /** Returns the functions that an expression can call, bound to one query. */
@@ -29,7 +29,7 @@ export function queryFunctions(query: Query, metadata: MetadataLabels): Expressi
     opcode: () => query.opcode,
     // The DNSSEC OK (DO) bit.
     do: () => query.edns?.dnssecOk ?? false,
-    bufsize: () => maxReplyBytesOf(query),
+    bufsize: () => replyLimit(query),
     server_ip: () => query.local.address,
     server_port: () => String(query.local.port),
   }
@@ -48,27 +48,24 @@ export const queryFunctionNames: ReadonlySet<string> = new Set([
  */
 export function compileExpression(
   text: string,
-  extraNames: VariableTypes = new Map(),
-): { readonly expression: Expression; readonly type: ExpressionType } | { readonly error: string } {
+  extraNames: NameTypes = new Map(),
+): { readonly expression: Expression; readonly type: ValueType } | { readonly error: string } {
   const parsed = parseExpression(text)
   if ('error' in parsed) return parsed
-  const undefinedName = findUnknownIdentifier(
-    parsed.expression,
-    (name) => queryFunctionNames.has(name) || extraNames.has(name),
-  )
+  const undefinedName = unknownName(parsed.expression, (name) => queryFunctionNames.has(name) || extraNames.has(name))
   if (undefinedName !== undefined) {
     // The position is `(LINE:COLUMN)`. The expression is treated as one line, and the first occurrence is reported.
     const column = text.search(new RegExp(`\\b${undefinedName}\\b`)) + 1
     return { error: `unknown name ${undefinedName} (1:${column})` }
   }
-  const typed = typeCheckExpression(parsed.expression, extraNames)
+  const typed = typeOfExpression(parsed.expression, extraNames)
   return 'error' in typed ? typed : { ...parsed, type: typed.type }
 }
 
 /** Reports whether an expression evaluates to `true`. A runtime error counts as false. */
 export function evaluatesToTrue(expression: Expression, scope: ExpressionScope): boolean {
   try {
-    return evaluateExpression(expression, scope) === true
+    return evaluate(expression, scope) === true
   } catch {
     return false
   }
