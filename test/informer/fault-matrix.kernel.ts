@@ -63,6 +63,8 @@ describe.each(['HTTP/1.1', 'HTTP/2'])('over %s', (protocol) => {
       await server.write('kiwi', 'meanwhile')
       await server.remove('fig')
       server.api.compact()
+      // The outage lasts until the informer has tried to connect.
+      while (!world.errors.some(({ code }) => code === 'INF_CONNECT')) await pause(1)
       await world.proxy.listenAgain()
       await world.settled()
       world.checkEvents()
