@@ -7,7 +7,7 @@ import { ConfigMaps, EndpointSlices, gatewayResource, Services } from '@kubewire
 import type { KubeObject } from '@kubewire/kube-model'
 import { snapshotOf } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds, routeServices } from '@kubewire/kube-model/gateway'
-import { listWherePermitted, type ReadContext, thirdPartyKinds } from './list-kind.ts'
+import { type ClusterReadContext, listWherePermitted, thirdPartyKinds } from './list-kind.ts'
 
 /** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
 export async function discoverThirdPartyKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
@@ -37,7 +37,7 @@ export async function discoverThirdPartyKinds(cluster: Cluster): Promise<readonl
  * Lists the Gateway API objects. With `-n`, routes and ListenerSets may refer to other namespaces. In those, it also
  * lists the Services, EndpointSlices, ConfigMaps, and all Gateway API kinds except routes.
  */
-export async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeObject[]> {
+export async function listGatewayApi(readContext: ClusterReadContext): Promise<readonly KubeObject[]> {
   const { cluster, values, output, listedNamespacesByKind } = readContext
   const kinds = await discoverGatewayKinds(cluster).catch((error: unknown) => {
     if (!(error instanceof WatchError) || error.status?.code !== 403) throw error

@@ -8,7 +8,7 @@ import type { Output } from '../output/output.ts'
 import type { ClusterFlagValues } from './cluster-flags.ts'
 
 /** What the list requests of one read of the cluster share. */
-export interface ReadContext {
+export interface ClusterReadContext {
   readonly cluster: Cluster
   readonly values: ClusterFlagValues
   readonly output: Output
@@ -40,7 +40,7 @@ export function qualifiedKindName(group: string, kind: string): string {
  * `listedNamespacesByKind`.
  */
 export async function listWherePermitted(
-  readContext: ReadContext,
+  readContext: ClusterReadContext,
   resource: Resource<KubeObject>,
 ): Promise<readonly KubeObject[]> {
   const { values, fallbackNamespaces, listedNamespacesByKind, output } = readContext
@@ -71,7 +71,7 @@ export async function listWherePermitted(
 
 /** Lists all pages of a kind in a namespace or `allNamespaces`. Returns `undefined` if the request is forbidden. */
 async function listAllPages(
-  { cluster, output }: ReadContext,
+  { cluster, output }: ClusterReadContext,
   resource: Resource<KubeObject>,
   namespace: string,
 ): Promise<readonly KubeObject[] | undefined> {

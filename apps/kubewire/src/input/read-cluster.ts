@@ -27,7 +27,7 @@ import type { Output } from '../output/output.ts'
 import { version } from '../version.ts'
 import type { ClusterFlagValues } from './cluster-flags.ts'
 import { discoverThirdPartyKinds, listGatewayApi } from './list-custom-kinds.ts'
-import { listWherePermitted, qualifiedKindName, type ReadContext, thirdPartyKinds } from './list-kind.ts'
+import { type ClusterReadContext, listWherePermitted, qualifiedKindName, thirdPartyKinds } from './list-kind.ts'
 
 /** Options that extend what is read. */
 export interface ReadClusterOptions {
@@ -92,7 +92,7 @@ export async function readClusterInput(
     // Inside a Pod there is no kubeconfig, so a failure to read it is not an error.
     const kubeconfig = await readKubeconfig({ path: values.kubeconfig, ...contextOption }).catch(() => undefined)
     const namespace = kubeconfig?.namespace ?? 'default'
-    const readContext: ReadContext = {
+    const readContext: ClusterReadContext = {
       cluster,
       values,
       output,
@@ -139,7 +139,7 @@ export async function readClusterObjects(
 function wasListed(
   object: KubeObject,
   kinds: readonly Pick<Resource<KubeObject>, 'group' | 'kind'>[],
-  { listedNamespacesByKind }: ReadContext,
+  { listedNamespacesByKind }: ClusterReadContext,
 ): boolean {
   const { apiVersion = '', kind = '', metadata } = withDefaultNamespace(object)
   // `apps/v1` gives `apps`, and `v1` gives the empty core group.

@@ -2,22 +2,22 @@
 // then interprets their lines.
 
 /** A table, chain, set or map. `head` is the text before `{`, and `isClosed` is false if the listing ends early. */
-export interface Block {
+export interface NftBlock {
   readonly head: string
   readonly lines: string[]
-  readonly blocks: Block[]
+  readonly blocks: NftBlock[]
   isClosed: boolean
 }
 
 // Splits the listing into nested `{ … }` blocks. Indentation is ignored, because pasted listings often lose it.
-export function parseBlocks(text: string): readonly Block[] {
-  const tables: Block[] = []
+export function parseBlocks(text: string): readonly NftBlock[] {
+  const tables: NftBlock[] = []
   // The stack of blocks that have not been closed yet.
-  let openBlocks: Block[] = []
+  let openBlocks: NftBlock[] = []
   for (const line of splitListingLines(text)) {
     const parent = openBlocks.at(-1)
     if (line.endsWith(' {')) {
-      const block: Block = { head: line.slice(0, -2).replaceAll('"', ''), lines: [], blocks: [], isClosed: false }
+      const block: NftBlock = { head: line.slice(0, -2).replaceAll('"', ''), lines: [], blocks: [], isClosed: false }
       const isTable = line.startsWith('table ')
       if (isTable) {
         tables.push(block)

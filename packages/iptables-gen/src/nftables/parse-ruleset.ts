@@ -4,7 +4,7 @@
 
 import { type IpFamily, quoteFound } from '@kubewire/kube-model'
 import { isEndpointMap } from './changes.ts'
-import { type Block, parseBlocks } from './parse-blocks.ts'
+import { type NftBlock, parseBlocks } from './parse-blocks.ts'
 import { parseSetOrMap } from './parse-container.ts'
 import { type ParsedSetsAndMaps, parseNftRule } from './parse-rule.ts'
 import { type NftEndpointMap, type NftHook, type NftSet, type NftVerdictMap, nftTableName } from './table.ts'
@@ -51,8 +51,8 @@ export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRulese
 /** Returns the assumptions needed because the listing has other tables, seems incomplete, or has stray lines. */
 function listingAssumptions(
   text: string,
-  tables: readonly Block[],
-  proxyTable: Block,
+  tables: readonly NftBlock[],
+  proxyTable: NftBlock,
   chains: readonly TraceableChain[],
 ): readonly string[] {
   const assumptions: string[] = []
@@ -75,7 +75,7 @@ function listingAssumptions(
  * Parses the sets and maps of a table, and skips those that are not supported. Maps whose values are
  * endpoint addresses are returned separately, as `endpointMaps`.
  */
-function parseSetsAndMaps({ blocks }: Block, family: IpFamily): ParsedSetsAndMaps {
+function parseSetsAndMaps({ blocks }: NftBlock, family: IpFamily): ParsedSetsAndMaps {
   const sets = new Map<string, NftSet>()
   const maps = new Map<string, NftVerdictMap>()
   const endpointMaps = new Map<string, NftEndpointMap>()
@@ -91,7 +91,7 @@ function parseSetsAndMaps({ blocks }: Block, family: IpFamily): ParsedSetsAndMap
 }
 
 /** Parses a chain. If it is a base chain with an unsupported hook or priority, appends that to `assumptions`. */
-function parseChain({ head, lines }: Block, setsAndMaps: ParsedSetsAndMaps, assumptions: string[]): TraceableChain {
+function parseChain({ head, lines }: NftBlock, setsAndMaps: ParsedSetsAndMaps, assumptions: string[]): TraceableChain {
   const name = head.replace('chain ', '')
   const hookLine = lines.find((line) => line.startsWith('type '))
   const rules = lines.filter((line) => line !== hookLine).map((line) => parseNftRule(line, setsAndMaps))

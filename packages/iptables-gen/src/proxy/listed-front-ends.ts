@@ -3,7 +3,7 @@
 // entries to delete.
 
 import { joinHostPort } from '@kubewire/kube-model'
-import type { Destination, UdpFrontEndIndex } from './stale-flows.ts'
+import type { UdpDestinationKey, UdpFrontEndIndex } from './stale-flows.ts'
 
 const addressPatterns = [
   // iptables: `-A KUBE-SERVICES -d 10.96.0.10/32 -p udp … --dport 53 -j KUBE-SVC-…`
@@ -52,8 +52,8 @@ export function parseUdpFrontEnds(listing: string): UdpFrontEndIndex {
 }
 
 /** Returns the `address:port` of each UDP Service address in the listing, and the number of each UDP NodePort. */
-function parseUdpDestinations(listing: string): readonly Destination[] {
-  const destinations: Destination[] = []
+function parseUdpDestinations(listing: string): readonly UdpDestinationKey[] {
+  const destinations: UdpDestinationKey[] = []
   for (const pattern of addressPatterns)
     for (const match of listing.matchAll(pattern)) destinations.push(hostPortOf(match))
   for (const pattern of nodePortPatterns)

@@ -34,7 +34,7 @@ export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
 }
 
 /** Where a Service port is reached: an `address:port` such as `'10.96.0.10:53'`, or a NodePort such as `30053`. */
-export type Destination = string | number
+export type UdpDestinationKey = string | number
 
 /** A "front end": a UDP Service port at a destination, with its serving endpoints as `ip:port`. */
 export interface UdpFrontEnd {
@@ -43,7 +43,7 @@ export interface UdpFrontEnd {
 }
 
 /** The front ends by destination. A destination has several if Services share it. */
-export type UdpFrontEndIndex = ReadonlyMap<Destination, readonly UdpFrontEnd[]>
+export type UdpFrontEndIndex = ReadonlyMap<UdpDestinationKey, readonly UdpFrontEnd[]>
 
 /** A predicate on an IP address in canonical form. */
 export type AddressPredicate = (address: string) => boolean
@@ -80,14 +80,14 @@ export function staleFlows<F extends TrackedFlow>(
 
 /** Indexes the UDP Service ports by destination. A NodePort without a serving endpoint is omitted. */
 export function indexUdpFrontEnds(ports: Iterable<PortView>): UdpFrontEndIndex {
-  const frontEnds = new Map<Destination, readonly UdpFrontEnd[]>()
+  const frontEnds = new Map<UdpDestinationKey, readonly UdpFrontEnd[]>()
   // `all` has every endpoint of the port, including those that this node does not use.
   for (const { facts: portInfo, all } of ports) {
     if (portInfo.protocol !== 'UDP') continue
     const servingEndpoints = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
     // `vips` are the load balancer IPs.
     const ips = [portInfo.clusterIp, ...portInfo.vips, ...portInfo.externalIps]
-    const destinations: Destination[] = ips.map((ip) => joinHostPort(ip.text, portInfo.port))
+    const destinations: UdpDestinationKey[] = ips.map((ip) => joinHostPort(ip.text, portInfo.port))
     // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
     if (portInfo.nodePort !== undefined && servingEndpoints.size > 0) destinations.push(portInfo.nodePort)
     for (const destination of destinations)

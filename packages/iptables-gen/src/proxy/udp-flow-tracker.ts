@@ -16,11 +16,11 @@ import { parseUdpFrontEnds } from './listed-front-ends.ts'
 import type { PortView } from './sections/section.ts'
 import {
   type AddressPredicate,
-  type Destination,
   findFrontEndsOfFlow,
   indexUdpFrontEnds,
   repliesFromEndpoint,
   type TrackedFlow,
+  type UdpDestinationKey,
   type UdpFrontEnd,
 } from './stale-flows.ts'
 
@@ -55,9 +55,9 @@ const maxRemovedDestinations = 10_000
 export function createUdpFlowTracker(): UdpFlowTracker {
   // Maps each destination that earlier rules had to its former Service ports. If the installed rules contain the
   // destination again, they take precedence over this map.
-  const removedDestinations = new Map<Destination, readonly UdpFrontEnd[]>()
+  const removedDestinations = new Map<UdpDestinationKey, readonly UdpFrontEnd[]>()
   let lastInstalled: BuiltRuleset | undefined
-  const rememberRemoved = (key: Destination, frontEnds: readonly UdpFrontEnd[]): void => {
+  const rememberRemoved = (key: UdpDestinationKey, frontEnds: readonly UdpFrontEnd[]): void => {
     removedDestinations.set(key, frontEnds)
     for (const oldest of removedDestinations.keys()) {
       if (removedDestinations.size <= maxRemovedDestinations) break
@@ -115,7 +115,7 @@ export function createUdpFlowTracker(): UdpFlowTracker {
  */
 function findRemovedServicePort(
   flow: TrackedFlow,
-  removedDestinations: ReadonlyMap<Destination, readonly UdpFrontEnd[]>,
+  removedDestinations: ReadonlyMap<UdpDestinationKey, readonly UdpFrontEnd[]>,
   currentNodePorts: ReadonlySet<number | undefined>,
   isNodePortAddress: AddressPredicate,
 ): string | undefined {

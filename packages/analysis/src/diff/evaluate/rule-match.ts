@@ -24,7 +24,7 @@ export interface Simulation {
 }
 
 /** The matched rule and the properties that are the same for every backend of a request. */
-export interface RuleMatch extends Exposure {
+export interface SimulatedRuleMatch extends Exposure {
   readonly rule: MatchedRule | undefined
   readonly guards: readonly Guard[]
   readonly details: NonNullable<AccessAnswer['details']>
@@ -32,7 +32,7 @@ export interface RuleMatch extends Exposure {
 }
 
 /** Describes the Ingress rule whose nginx location received the request. `rule` is undefined if there is none. */
-export function ingressMatchOf({ input, model, request }: Simulation, { decision }: RequestBranch): RuleMatch {
+export function ingressMatchOf({ input, model, request }: Simulation, { decision }: RequestBranch): SimulatedRuleMatch {
   const { server, location } = decision
   const owner = location?.route.ingress
   const ingress: Ingress = (owner && input.snapshot.ingresses.get(owner.name, owner.namespace)) ?? {}
@@ -74,7 +74,10 @@ export function ingressMatchOf({ input, model, request }: Simulation, { decision
 }
 
 /** Describes the route rule that a Gateway chose for the request. `rule` is undefined if none matched. */
-export function routeMatchOf({ input, request, isForeignGateway }: Simulation, gatewayTrace: GatewayTrace): RuleMatch {
+export function routeMatchOf(
+  { input, request, isForeignGateway }: Simulation,
+  gatewayTrace: GatewayTrace,
+): SimulatedRuleMatch {
   const { rules, branches, port, listener, others } = gatewayTrace
   const [matchedRule] = rules
   const [{ target }] = branches

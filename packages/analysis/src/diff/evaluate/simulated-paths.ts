@@ -22,12 +22,12 @@ import { printBackend, resolveReachedBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
 import { buildRequestGuards, certificateHeaderGuards, clientAddressGuard } from './protections.ts'
 import { nonDefaultSettings, proxyDetails } from './request-details.ts'
-import { ingressMatchOf, type RuleMatch, routeMatchOf, type Simulation } from './rule-match.ts'
+import { ingressMatchOf, routeMatchOf, type SimulatedRuleMatch, type Simulation } from './rule-match.ts'
 
 /** What all branches of a request have in common. */
 interface MatchedRequest extends Simulation {
   readonly gateway: GatewayTrace | undefined
-  readonly ruleMatch: RuleMatch
+  readonly ruleMatch: SimulatedRuleMatch
   /** The LoadBalancer and NodePort Services through which clients reach nginx. */
   readonly frontingServices: readonly Service[]
 }
