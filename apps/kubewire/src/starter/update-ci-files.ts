@@ -1,5 +1,5 @@
 // Maintains the files that `kubewire init --ci` generated, for `kubewire init --accept`. The test files of `kubewire
-// test` are rewritten. The GitHub workflow is only checked, and the user is told what to edit.
+// test` are rewritten. The GitHub workflow is only checked, and a note says what to edit.
 
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'

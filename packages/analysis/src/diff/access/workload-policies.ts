@@ -52,7 +52,7 @@ function workloadEntriesFor(
   const newPolicies = createPodPolicyEvaluator(sides[newSideIndex], newSideIndex, checks)
   const findings = connections.flatMap((connection): readonly WorkloadFinding[] => {
     const [oldAnswer, newAnswer] = [oldPolicies.answer(connection), newPolicies.answer(connection)]
-    // `wasMeantToBeDenied` marks a peer that stands for any client or destination, or that the old policies explicitly
+    // `wasMeantToBeDenied` marks a peer that represents any client or destination, or that the old policies explicitly
     // excluded. If only the new side admits such a peer, `classifyDifference` reports a lost protection.
     return (
       classifyDifference(oldAnswer, newAnswer, {

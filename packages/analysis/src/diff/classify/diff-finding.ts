@@ -44,7 +44,7 @@ export interface ClassifyContext {
    */
   readonly checkKind: 'entry' | 'policy' | 'function'
   /**
-   * For `policy`: the tested client stands for an arbitrary client, or for the clients that the old side's policies
+   * For `policy`: the tested client represents an arbitrary client, or the clients that the old side's policies
    * explicitly excluded. If the new side admits it, a protection is lost.
    */
   readonly wasMeantToBeDenied?: boolean

@@ -122,7 +122,7 @@ function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], opti
   }
 }
 
-/** Returns the Gateways that the controller handles only once it is told to serve every GatewayClass. */
+/** Returns the Gateways that the controller handles only if it is set to serve every GatewayClass. */
 function findForeignGateways(
   asConfigured: InferredController,
   servingAllClasses: InferredController,
