@@ -24,6 +24,8 @@ export interface PropertySpec extends Arity {
    * property" instead of "wrong argument count".
    */
   readonly readsExtraArgumentAsProperty?: boolean
+  /** @deprecated Use `readsExtraArgumentAsProperty`. */
+  readonly readsOn?: boolean
 }
 
 /** What a plugin's `configure` receives. If it reports a problem, its result is not used. */

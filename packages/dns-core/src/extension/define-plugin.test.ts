@@ -106,3 +106,14 @@ it.each([
     expect(calls).toBe(expected)
   },
 )
+
+it.each([
+  [{}, 'Wrong argument count'],
+  [{ readsExtraArgumentAsProperty: true }, "unknown property 'extra'"],
+  [{ readsOn: true }, "unknown property 'extra'"],
+])('reports an extra argument of a property with %j as %s', async (option, message) => {
+  const plugins = own(broken, { properties: { fast: { min: 0, max: 0, ...option } } })
+  await expect(queryDns({ corefile: corefile('own {\nfast extra\n}'), manifests, name, plugins })).rejects.toThrow(
+    message,
+  )
+})

@@ -35,7 +35,7 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
         continue
       }
       // For some properties, CoreDNS reads a surplus argument as the name of the next property, and reports it unknown.
-      const extraArgument = spec.readsExtraArgumentAsProperty ? line.args[spec.max] : undefined
+      const extraArgument = (spec.readsExtraArgumentAsProperty ?? spec.readsOn) ? line.args[spec.max] : undefined
       if (extraArgument !== undefined) problems.push(unknownPropertyProblem(extraArgument))
       else problems.push(...argumentCountProblems(name, line, spec))
     }
