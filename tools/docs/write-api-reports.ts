@@ -75,6 +75,8 @@ function writeReport({ packageDir, name, types }: Entry): boolean {
       reportFolder,
       reportFileName: `${name}.api.md`,
       reportTempFolder: join(scratch, name),
+      // Programs also depend on the members of a type that is reachable, but not exported.
+      includeForgottenExports: !name.split('.').includes('internal'),
     },
     docModel: { enabled: false },
     dtsRollup: { enabled: false },
