@@ -9,8 +9,17 @@ import type { CorrectedResult } from './corrected-results.ts'
 
 export const root: string = fileURLToPath(new URL('../..', import.meta.url))
 
-/** The first four are version 0.1.0, and the others are 0.2.0, 0.3.0 and 0.4.0. Later releases have a tag. */
-const untagged = ['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83', 'a60a79a9', '5ae877ea', 'b5726832']
+/** Later releases have a tag. */
+const untagged = [
+  ...['cafb2d5', '4d7ba9f', 'ab71c910', 'a6ea4c83'], // 0.1.0
+  'a60a79a9', // 0.2.0
+  '5ae877ea', // 0.3.0
+  'b5726832', // 0.4.0
+  'e573e0ea', // 0.5.0
+  '9fbab0ca',
+]
+/** Released after 0.5.0, without a version of its own. */
+const unversioned = '9fbab0ca'
 const matcherTest = /^packages\/(?:[\w-]+\/src\/testing\/vitest|testing\/src\/[\w-]+)\.test\.ts$/
 const program = /^(?:examples\/[\w-]+\/[\w-]+|test\/packages\/(?:consumer\/use|inputs\.test-d))\.ts$/
 const page = /^(?!docs\/api\/|\.changeset\/|test\/).*\.md$/
@@ -25,6 +34,11 @@ interface Program {
 /** The git names of the releases, oldest first. */
 export function releases(): readonly string[] {
   return [...untagged, ...gitLines('tag', '--list', 'v[0-9]*', '--sort=version:refname', '--merged')]
+}
+
+/** The releases that have images and charts, oldest first. */
+export function versionedReleases(): readonly string[] {
+  return releases().filter((name) => name !== unversioned)
 }
 
 /** False in a source archive and in a shallow clone. */

@@ -1,4 +1,4 @@
-// The last two releases referee today's code. The nightly workflow runs more seeds, and every case.
+// Compares today's code with 0.3.0 and the latest release. The nightly workflow runs more seeds, and every case.
 
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { toolOptions } from '../../tools/test/tool-options.mjs'
 import { whyNoOriginals } from '../harness/api-server.ts'
 import { whyNoNetns } from '../harness/netns.ts'
-import { hasHistory, root } from '../packages/released-files.ts'
+import { hasHistory, releases, root } from '../packages/released-files.ts'
 
 const canRun = hasHistory() && (whyNoNetns() ?? whyNoOriginals('server', 'kube-apiserver')) === undefined
 
@@ -18,7 +18,7 @@ function against(...args) {
 }
 
 it.runIf(canRun)('every difference from them is corrected', { timeout: 900_000 }, () => {
-  const { status, stdout, stderr } = against()
+  const { status, stdout, stderr } = against('--release=5ae877ea', `--release=${releases().at(-1)}`)
   expect(stdout.match(/→ today: \d+ of \d{4,} results differ/g), stderr).toHaveLength(2)
   expect(status, stdout).toBe(0)
   // The default seeds must be untidy enough to find what 0.3.0 broke.

@@ -1,6 +1,6 @@
 // The guides' upgrade and rollback steps, starting from the charts and images of the first release and of the latest.
 
-import { releases as releaseNames } from '../../packages/released-files.ts'
+import { versionedReleases } from '../../packages/released-files.ts'
 import { dnsAddon } from '../addons.ts'
 import { followGuide } from '../guide.ts'
 import { daemonImage, daemons, imageOf, registry, releasedCheckout } from '../images/sources.ts'
@@ -16,7 +16,7 @@ const releases = [
   { daemon: 'ingress-ts', guide: 'ingress-nginx', namespace: 'ingress-ts' },
 ] as const
 
-const [firstRelease = '', ...laterReleases] = releaseNames()
+const [firstRelease = '', ...laterReleases] = versionedReleases()
 
 export const upgrades: readonly Scenario[] = [
   upgradeFrom('first', firstRelease),
