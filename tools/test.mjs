@@ -68,7 +68,11 @@ async function main() {
 
   const jobs = [{ name: 'programs', run: () => awaitPrograms(upstream, missing) }]
   if (hasChecks) jobs.push({ name: 'checks', run: async () => add(await runChecks(isQuickRun ? quickChecks : [])) })
-  const env = { KUBEWIRE_PACKAGES: [...packages.keys()].join(' '), ...(flags.all ? { KUBEWIRE_THOROUGH: '1' } : {}) }
+  const env = {
+    KUBEWIRE_PACKAGES: [...packages.keys()].join(' '),
+    ...(flags.all ? { KUBEWIRE_THOROUGH: '1' } : {}),
+    ...(filters.length === 0 ? { KUBEWIRE_WHOLE_RUN: '1' } : {}),
+  }
   const results = await runStages(files, jobs, env, { hasNewerNginxStage: flags.all })
   results.forEach(add)
 

@@ -32,7 +32,11 @@ export interface NodeRuntime {
   readonly env?: ProgramOptions['env']
 }
 
-const ownNode: NodeRuntime = { command: [process.execPath] }
+/** Benchmarks and the `timed` stage run the daemons unchanged. */
+const isMeasured = process.env['VITEST'] === undefined || process.env['KUBEWIRE_STAGE_NAME'] === 'timed'
+/** Source maps slow down every start, so only tests that are run singly load them. */
+const hasSourceMaps = !isMeasured && process.env['KUBEWIRE_WHOLE_RUN'] === undefined
+const ownNode: NodeRuntime = { command: [process.execPath, ...(hasSourceMaps ? ['--enable-source-maps'] : [])] }
 let node = ownNode
 
 /** Chooses the Node for every later `startDaemon`; `undefined` goes back to that of this process. */
@@ -42,8 +46,8 @@ export function useNode(runtime: NodeRuntime | undefined): void {
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const cacheDir = join(root, 'node_modules/.cache/test-bundles')
-/** Benchmarks and the `timed` stage run ingress-ts and mini-apiserver unchanged. See stored-rsa-key.ts. */
-const reusesKey = process.env['VITEST'] !== undefined && process.env['KUBEWIRE_STAGE_NAME'] !== 'timed'
+/** See stored-rsa-key.ts. */
+const reusesKey = !isMeasured
 const storedKey = 'test/harness/stored-rsa-key.ts'
 const bundles = new Map<string, Promise<string>>()
 

@@ -27,7 +27,7 @@ export const cheapIntegrationTests = [
 
 /**
  * Unit tests that take more than about 1.5 CPU seconds, with the modules that only they load. A slow property test does
- * not belong here: it takes a smaller sample unless KUBEWIRE_THOROUGH is set.
+ * not belong here: it takes a smaller sample unless KUBEWIRE_THOROUGH is set. Neither does the only test of a guard.
  */
 export const slowUnitTests = [
   'apps/coredns-ts/src/metrics/web-config.test.ts',
@@ -36,9 +36,7 @@ export const slowUnitTests = [
   'apps/ingress-ts/src/certificates/webhook-certificate.test.ts',
   'apps/ingress-ts/src/report/mistakes.test.ts',
   'apps/ingress-ts/src/serve.test.ts',
-  'apps/kube-proxy-ts/src/kernel/programs.test.ts',
   'apps/kube-proxy-ts/src/main.test.ts',
-  'apps/kube-proxy-ts/src/startup/start-proxying.test.ts',
   'apps/kubewire/src/commands/environments.test.ts',
   'apps/kubewire/src/commands/gitops.test.ts',
   'apps/kubewire/src/commands/lint-rules.test.ts',
@@ -76,10 +74,7 @@ export const slowUnitTests = [
   'packages/mini-apiserver/src/controllers/endpoint-slices.test.ts',
   'packages/nginx-gen/src/control/pipeline/pipeline.test.ts',
   'packages/nginx-gen/src/control/quarantine/quarantine.test.ts',
-  'packages/nginx-gen/src/control/sessions/reauthorize-session.test.ts',
-  'packages/nginx-gen/src/control/sync/access-guard.test.ts',
   'packages/nginx-gen/src/control/sync/find-rejected.test.ts',
-  'packages/nginx-gen/src/control/sync/retries.test.ts',
   'packages/nginx-gen/src/control/sync/synchronizer.test.ts',
   'packages/nginx-gen/src/generate/nginx-conf/gateway-passthrough.test.ts',
   'packages/nginx-gen/src/generate/routing/broken-listeners.test.ts',
