@@ -1,6 +1,7 @@
 // `runWorkers`, the loop that takes keys from a work queue and calls a reconcile function, like controller-runtime's
 // `Controller`.
 
+import { nextEventLoopTurn } from '../clock.ts'
 import type { WorkQueue } from './work-queue.ts'
 
 /** The result of a reconcile function. Return `requeueAfterMs` to reconcile the key again after that delay. */
@@ -9,7 +10,7 @@ export type ReconcileResult = void | { readonly requeueAfterMs: number }
 
 /** Options of `runWorkers`. */
 export interface RunWorkersOptions {
-  /** The number of keys reconciled in parallel. The same key is never reconciled twice at once. */
+  /** The number of keys reconciled in parallel; at least 1, the default. The same key is never reconciled twice at once. */
   readonly concurrency: number
   /** A key is dropped if it still fails after this many retries. Unlimited by default. */
   readonly maxRetries?: number
@@ -29,17 +30,21 @@ export interface RunWorkersOptions {
  */
 export async function runWorkers<K>(
   queue: WorkQueue<K>,
-  options: RunWorkersOptions,
+  options: Partial<RunWorkersOptions>,
   reconcile: (key: K, signal: AbortSignal) => Promise<ReconcileResult>,
 ): Promise<void> {
-  const { concurrency, maxRetries = Number.POSITIVE_INFINITY, signal, onError = logFailure } = options
+  const { concurrency, maxRetries = Number.POSITIVE_INFINITY, onError = logFailure } = options
+  const { signal = new AbortController().signal } = options
+  const isRepeatInThisTurn = createRepeatDetector<K>()
   const work = async (): Promise<void> => {
     for (let key = await queue.take(signal); key !== undefined; key = await queue.take(signal)) {
       try {
         const result = await reconcile(key, signal)
         // `forget` only clears the key's failure count. It does not remove the key from the queue.
         queue.forget(key)
-        if (result) queue.addAfter(key, result.requeueAfterMs)
+        // A function may return anything, such as the response of its last request.
+        const delayMs = Number(result?.requeueAfterMs ?? Number.NaN)
+        if (!Number.isNaN(delayMs)) queue.addAfter(key, delayMs)
       } catch (error) {
         const isGivenUp = queue.requeues(key) >= maxRetries
         onError(error, key, isGivenUp)
@@ -48,9 +53,22 @@ export async function runWorkers<K>(
       } finally {
         queue.done(key)
       }
+      // A key that keeps coming back without a delay or I/O would starve timers, watches and Lease renewals.
+      if (isRepeatInThisTurn(key)) await nextEventLoopTurn()
     }
   }
-  await Promise.all(Array.from({ length: concurrency }, work))
+  await Promise.all(Array.from({ length: Math.max(1, concurrency || 1) }, work))
+}
+
+/** Returns a function that reports whether it has already seen a key in this turn of the event loop. */
+function createRepeatDetector<K>(): (key: K) => boolean {
+  const seen = new Set<K>()
+  return (key) => {
+    if (seen.has(key)) return true
+    if (seen.size === 0) void nextEventLoopTurn().then(() => seen.clear())
+    seen.add(key)
+    return false
+  }
 }
 
 function logFailure(error: unknown, key: unknown, isGivenUp: boolean): void {

@@ -157,6 +157,46 @@ describe('a work queue', () => {
 })
 
 describe('runWorkers', () => {
+  it.each([
+    [{ kind: 'Status' }, 1],
+    [true, 1],
+    [[], 1],
+    [{ requeueAfterMs: null }, 1],
+    [{ requeueAfterMs: Number.NaN }, 1],
+    [{ requeueAfterMs: 0 }, 2],
+  ])('after the result %o, has reconciled a key %i times', async (result, expected) => {
+    const { clock, queue } = queueOf(['a'])
+    let calls = 0
+    const running = runWorkers(queue, { concurrency: 1 }, async () => (++calls === 1 ? result : undefined))
+    await clock.advance(1000)
+    await Promise.all([queue.shutDown(), running])
+    expect(calls).toBe(expected)
+  })
+
+  it.each([
+    ['returns a delay of 0', () => ({ requeueAfterMs: 0 })],
+    ['adds its own key', (queue) => queue.add('a')],
+    ['is retried without a delay', () => Promise.reject(new Error('no'))],
+  ])('lets the event loop turn if reconcile always %s', async (_name, reconcile) => {
+    const queue = createWorkQueue({ rateLimiter: rateLimiters.exponential({ baseMs: 0 }) })
+    let calls = 0
+    queue.add('a')
+    setImmediate(() => queue.shutDown())
+    await runWorkers(queue, { concurrency: 2, onError() {} }, async () => ++calls < 100 && reconcile(queue))
+    expect(calls).toBeLessThan(10)
+  })
+
+  it.each([{}, { concurrency: 0 }, { concurrency: Number.NaN }])(
+    'runs a worker with the options %o, and skips an undefined key',
+    async (options) => {
+      const { queue } = queueOf(['a', undefined, 'b'])
+      const log = []
+      await queue.shutDown()
+      await runWorkers(queue, options, async (key, signal) => void log.push(key, signal.aborted))
+      expect(log).toEqual(['a', false, 'b', false])
+    },
+  )
+
   it('retries a failed key up to maxRetries, and requeues a key after requeueAfterMs', async () => {
     const { clock, queue } = queueOf(['bad', 'later'])
     const stop = new AbortController()

@@ -79,7 +79,8 @@ class KeyedQueue<K> implements WorkQueue<K> {
   }
 
   add(item: K): void {
-    if (this.#isShutDown) return
+    // `take` reports a shutdown as `undefined`, so that item would stop a worker.
+    if (this.#isShutDown || item === undefined) return
     const key = this.#keyOf(item)
     if (this.#dirty.has(key)) return
     this.#dirty.add(key)
