@@ -129,7 +129,9 @@ class SecretReader {
   /** Returns the cached Secret, and starts fetching it if this is its first lookup. */
   lookUp(name: string, namespace: string): Secret | undefined {
     const isWatched = this.#options.namespace === undefined || namespace === this.#options.namespace
-    if (name === '' || !isWatched) return undefined
+    // No Secret or namespace has a name such as `..`, and `resourcePath` throws for one.
+    const mayExist = [namespace, name].every((part) => /^\w/.test(part))
+    if (!mayExist || !isWatched) return undefined
     const entry = this.entries.get(objectKey(namespace, name)) ?? this.#addEntry(name, namespace)
     entry.unreferencedSweeps = 0
     return entry.secret

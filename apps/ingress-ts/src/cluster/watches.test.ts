@@ -92,6 +92,14 @@ describe('the Secret cache', () => {
     },
   )
 
+  it.each([
+    ['..', 'shop'],
+    ['tls', '..'],
+  ])('treats the Secret %j in the namespace %j as missing, without a request', async (name, namespace) => {
+    const { secrets } = await start({ metadata: 403 })
+    expect([secrets.collection.get(name, namespace), await secrets.waitForNewSecrets()]).toEqual([undefined, false])
+  })
+
   it('reads Secrets only by name, and only in the watched namespace', async () => {
     const { cluster, secrets, read } = await start({ get: 403, metadata: 403 }, 'shop')
     secrets.collection.get('tls', 'lab')

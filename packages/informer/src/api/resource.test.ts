@@ -19,6 +19,26 @@ describe('resourcePath', () => {
     ],
     ['/api/v1/namespaces/a%2Fb/services/..%2Fx', resourcePath(Services as never, { namespace: 'a/b', name: '../x' })],
   ])('builds %s', (path, made) => expect(made).toBe(path))
+
+  it.each([
+    { name: '' },
+    { name: '.' },
+    { name: '..' },
+    { name: '/' },
+    { namespace: '..' },
+    { name: 'a', subresource: '..' },
+  ])('rejects %j', (address) => {
+    expect(() => resourcePath(Services, { namespace: 'shop', ...address })).toThrow('for the API path')
+  })
+
+  it.each(['', undefined])('rejects the plural %j in a namespace', (plural) => {
+    expect(() => resourcePath({ ...Services, plural }, { namespace: 'shop' })).toThrow('plural')
+  })
+
+  it.each([
+    [{ namespace: '', name: undefined }, '/api/v1/services'],
+    [{ namespace: 'shop', name: '...' }, '/api/v1/namespaces/shop/services/...'],
+  ])('accepts %j', (address, path) => expect(resourcePath(Services, address)).toBe(path))
 })
 
 describe('a transformed resource', () => {

@@ -99,6 +99,7 @@ export function identityOf<T extends KubeObject>(raw: KubeObject): T {
 /** Selects a namespace, an object or a subresource for `resourcePath`. */
 export interface ResourceAddress {
   readonly namespace?: string
+  /** If it is omitted or `undefined`, the path is the collection's, where a DELETE deletes every object. */
   readonly name?: string
   readonly subresource?: string
 }
@@ -106,14 +107,29 @@ export interface ResourceAddress {
 /**
  * Returns the escaped URL path of a collection, an object or a subresource, such as
  * `/api/v1/namespaces/shop/services/web`.
+ *
+ * @throws Error if the name is empty, or if the name, namespace or subresource is `.` or `..`
  */
 export function resourcePath(
   resource: Pick<Resource<KubeObject>, 'group' | 'version' | 'plural' | 'isNamespaced'>,
   address: ResourceAddress = {},
 ): string {
   const { group, version, plural, isNamespaced } = resource
+  if (address.name !== undefined) checkPathSegment('name', address.name)
+  if (address.subresource) checkPathSegment('subresource', address.subresource)
+  if (isNamespaced && address.namespace) {
+    checkPathSegment('namespace', address.namespace)
+    // Without a plural, the path would be that of the Namespace itself.
+    checkPathSegment('plural', plural)
+  }
   const root = group === '' ? ['api', version] : ['apis', group, version]
   const namespacePath = isNamespaced && address.namespace ? ['namespaces', address.namespace] : []
   const rest = [plural, address.name, address.subresource].filter((part) => part !== undefined)
   return `/${[...root, ...namespacePath, ...rest].map(encodeURIComponent).join('/')}`
+}
+
+// Rejects a value that would leave the path of a parent, such as the collection. The API server decodes `%2F` before it
+// splits the path, so a slash counts too. Source: client-go rest/request.go (Name, IsValidPathSegmentName).
+function checkPathSegment(field: string, value = ''): void {
+  if (/^\.{0,2}(?:\/\.{0,2})*$/.test(value)) throw new Error(`expected a ${field} for the API path, got "${value}"`)
 }
