@@ -254,3 +254,16 @@ describe('an informer', () => {
     expect(clock.sleepers).toBe(0)
   })
 })
+
+it('escapes a name with commas and equals signs in the field selector of a probe', async () => {
+  const [source, clock] = [
+    scriptedSource([{ metadata: { name: 'cn=dev,ou=x\\y', resourceVersion: '7' } }]),
+    fakeClock(),
+  ]
+  const informer = createInformer(source, { clock }).start()
+  await clock.advance(2000)
+  source.drop()
+  await clock.advance(2000)
+  await informer.close()
+  expect(decodeURIComponent(source.requests.join())).toContain(String.raw`metadata.name=cn\=dev\,ou\=x\\y`)
+})

@@ -115,9 +115,16 @@ export function beginProbe<T>(state: WatchState, context: WatchContext): WatchTr
   const namespaceSelector = landmark?.namespace === undefined ? '' : `,metadata.namespace=${landmark.namespace}`
   const options: ListOptions = {
     limit: 1,
-    ...(landmark === undefined ? {} : { fieldSelector: `metadata.name=${landmark.name}${namespaceSelector}` }),
+    ...(landmark === undefined
+      ? {}
+      : { fieldSelector: `metadata.name=${escapeFieldValue(landmark.name)}${namespaceSelector}` }),
   }
   return { state: next, commands: [{ kind: 'list', options, isProbe: true }] }
+}
+
+/** Source: apimachinery `fields.EscapeValue`. The names of RBAC objects may contain these characters. */
+function escapeFieldValue(value: string): string {
+  return value.replace(/[\\,=]/g, '\\$&')
 }
 
 /** Starts a watch from the last resourceVersion. */
