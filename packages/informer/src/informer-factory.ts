@@ -8,7 +8,7 @@ import { type Observable, Subject } from 'rxjs'
 import type { Resource } from './api/resource.ts'
 import type { Cluster, Scope } from './api/source.ts'
 import type { WatchError } from './api/watch-error.ts'
-import { createInformer, type Informer, type InformerOptions } from './informer.ts'
+import { createOwnedInformer, type Informer, type InformerOptions } from './informer.ts'
 import type { WatchResourceOptions } from './watch/watch-options.ts'
 
 /** Creates shared informers, and starts and closes them together. */
@@ -64,12 +64,12 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         // The casts are safe: the informer was created for the same resource, so it has the caller's object type.
         return existing.addIndexers((options.indexers ?? {}) as never) as never
       }
-      const informer = createInformer(cluster.source(resource, scope), {
-        ...defaults,
-        ...withoutUndefined(informerOptions),
-      })
-      // `errors$` completes when the informer is closed. Forget it then, so that the next request creates a new one.
-      informer.errors$.subscribe({ next: (error) => errors.next(error), complete: () => byScope.delete(scopeKey) })
+      const informer = createOwnedInformer(
+        cluster.source(resource, scope),
+        { ...defaults, ...withoutUndefined(informerOptions) },
+        // Forget a closed informer, so that the next request creates a new one.
+        { errors, onClosed: () => byScope.delete(scopeKey) },
+      )
       byScope.set(scopeKey, informer as unknown as UntypedInformer)
       return informer
     },

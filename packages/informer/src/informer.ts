@@ -7,6 +7,7 @@ import type { InformerEvent } from './api/event.ts'
 import type { ResourceSource } from './api/source.ts'
 import type { WatchError } from './api/watch-error.ts'
 import { systemClock } from './clock.ts'
+import { createErrorLog } from './error-log.ts'
 import { createStatusTracker, type InformerStatus, waitForSync } from './informer-status.ts'
 import { flattenBatches, replayEvents, resyncEvents } from './store/event-batches.ts'
 import type { Indexers } from './store/index-table.ts'
@@ -45,7 +46,8 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
   readonly changes$: Observable<InformerEvent<T>>
   /**
    * Emits errors as they occur; the informer retries failed requests by itself. If the caller's index function or
-   * object transform throws the same error again, the repeat is normally omitted.
+   * object transform throws the same error again, the repeat is normally omitted. With neither a subscriber nor
+   * `onError`, errors are written to stderr.
    */
   readonly errors$: Observable<WatchError>
   /**
@@ -92,12 +94,30 @@ export function createInformer<T extends KubeObject, Index extends string = neve
   source: ResourceSource<T>,
   options: InformerOptions<T, Index> = {},
 ): Informer<T, Index> {
+  return createOwnedInformer(source, options, undefined)
+}
+
+/** A factory's link to an informer. Subscribing to `errors$` instead would count as handling the errors. */
+interface InformerOwner {
+  readonly errors: Subject<WatchError>
+  onClosed(): void
+}
+
+/** Like `createInformer`, but also reports to `owner`. */
+export function createOwnedInformer<T extends KubeObject, Index extends string>(
+  source: ResourceSource<T>,
+  options: InformerOptions<T, Index>,
+  owner: InformerOwner | undefined,
+): Informer<T, Index> {
   const { clock = systemClock, resyncPeriodMs = 0 } = options
   const errors = new Subject<WatchError>()
   // Drops repeated transform and index errors, which every relist would report again.
   const errorDeduplicator = createErrorDeduplicator()
+  const logError = createErrorLog('informer', clock)
   const reportError = (error: WatchError): void => {
     if (!errorDeduplicator.shouldReport(error)) return
+    if (!options.onError && !errors.observed && !owner?.errors.observed) logError(error)
+    owner?.errors.next(error)
     errors.next(error)
     options.onError?.(error)
   }
@@ -170,6 +190,7 @@ export function createInformer<T extends KubeObject, Index extends string = neve
         lifetime.abort()
         await runningWatch?.close()
         batches.complete()
+        owner?.onClosed()
         errors.complete()
         statusTracker.close()
       })()

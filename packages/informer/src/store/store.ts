@@ -5,6 +5,7 @@
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'
 import { WatchError } from '../api/watch-error.ts'
+import { createErrorLog } from '../error-log.ts'
 import { type Indexers, type IndexFunction, IndexTable } from './index-table.ts'
 import { StoreContent } from './store-content.ts'
 import { ContentWriter } from './store-writer.ts'
@@ -62,9 +63,10 @@ export interface StoreOptions<T extends KubeObject, Index extends string> {
 export function createStore<T extends KubeObject, Index extends string = never>(
   options: StoreOptions<T, Index> = {},
 ): { readonly store: Store<T, Index>; readonly writer: StoreWriter<T> } {
+  const onError = options.onError ?? createErrorLog('store')
   const indexFunctions = new Map<string, IndexFunction<T>>()
   const createIndexTable = (name: string, indexFunction: IndexFunction<T>): IndexTable<T> =>
-    new IndexTable(indexFunction, (cause, object) => options.onError?.(indexError(name, cause, object)))
+    new IndexTable(indexFunction, (cause, object) => onError(indexError(name, cause, object)))
   // A `StoreContent` holds the objects and their indexes. The writer replaces `contentRef.content` after each list.
   const contentRef = { content: new StoreContent<T>() }
   const addIndexers = (indexers: { readonly [name: string]: IndexFunction<T> }): void => {

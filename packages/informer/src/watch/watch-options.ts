@@ -45,6 +45,9 @@ export interface WatchResourceOptions {
   readonly clock?: Clock
   /** The random source for jitter. Defaults to `Math.random`. */
   readonly random?: () => number
-  /** Called with each reported error, even if the next retry fixes it. An error does not stop the watch. */
+  /**
+   * Called with each reported error, even if the next retry fixes it. An error does not stop the watch. By default,
+   * errors that no subscriber of `errors$` receives are written to stderr.
+   */
   readonly onError?: (error: WatchError) => void
 }

@@ -4,6 +4,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { Observable } from 'rxjs'
 import type { ResourceEvent } from '../api/event.ts'
 import type { ResourceSource } from '../api/source.ts'
+import { createErrorLog } from '../error-log.ts'
 import { runWatch } from './run-watch.ts'
 import type { WatchResourceOptions } from './watch-options.ts'
 
@@ -22,9 +23,10 @@ export function watchResource<T extends KubeObject>(
   options: WatchResourceOptions = {},
 ): Observable<ResourceEvent<T>> {
   return new Observable((subscriber) => {
+    const logError = createErrorLog('watch', options.clock)
     const watch = runWatch(source, options, {
       onEvent: (event) => subscriber.next(event),
-      onError: (error) => options.onError?.(error),
+      onError: (error) => (options.onError ? options.onError(error) : logError(error)),
     })
     const unregister = source.onClose?.(() => subscriber.complete())
     return () => {
