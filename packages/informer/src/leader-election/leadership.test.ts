@@ -297,3 +297,41 @@ describe('a shutdown during a renewal', () => {
     expect(await stopAfter({ holderIdentity: 'b' })).toBe('b')
   })
 })
+
+describe('the arguments of an election', () => {
+  const lease = { name: 'l', namespace: 'n', identity: 'one', signal: new AbortController().signal }
+
+  it.each([{ identity: undefined }, { identity: '' }, { retryPeriodSeconds: 0 }])('rejects %o', async (option) => {
+    const { cluster } = leaseServer()
+    const [name] = Object.keys(option)
+    expect(() => watchLeadership(cluster, { ...lease, ...option })).toThrow(name)
+    await expect(runAsLeader(cluster, { ...lease, ...option }, async () => {})).rejects.toThrow(name)
+  })
+
+  it.each([{ name: '' }, { namespace: undefined }])('reports %o, and writes nothing', async (option) => {
+    const { server, cluster } = leaseServer()
+    const stop = new AbortController()
+    await runAsLeader(
+      cluster,
+      { ...lease, ...option, signal: stop.signal, onError: (error) => stop.abort(error) },
+      async () => {},
+    )
+    expect([stop.signal.reason?.code, server.writes]).toEqual(['INF_REQUEST', 0])
+  })
+
+  it('accepts fractions of a second, and rounds the duration in the Lease up', async () => {
+    const { server, cluster } = leaseServer()
+    const timing = { leaseDurationSeconds: 1.5, renewDeadlineSeconds: 1, retryPeriodSeconds: 0.1, clock: fakeClock() }
+    await runAsLeader(cluster, { ...lease, ...timing, releaseOnAbort: false }, async () => {})
+    expect(server.lease.spec.leaseDurationSeconds).toBe(2)
+  })
+
+  it.each([
+    ['is missing', undefined],
+    ['throws synchronously', () => JSON.parse('')],
+  ])('holds no Lease after rejecting a function that %s', async (_name, lead) => {
+    const { server, cluster } = leaseServer()
+    await expect(runAsLeader(cluster, lease, lead)).rejects.toThrow()
+    expect(server.lease?.spec.holderIdentity).toBeFalsy()
+  })
+})

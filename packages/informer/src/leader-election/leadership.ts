@@ -9,6 +9,7 @@ import { Observable } from 'rxjs'
 import type { Cluster } from '../api/source.ts'
 import type { WatchError } from '../api/watch-error.ts'
 import { type Clock, systemClock, wallClockMs } from '../clock.ts'
+import { createErrorLog } from '../error-log.ts'
 import { holdsLease, initialLeaseState, type LeaseState, leaseHolder } from './lease-machine.ts'
 import { type ElectionSettings, msUntilRenewDeadline, releaseLease, tryAcquireOrRenew } from './lease-requests.ts'
 
@@ -42,7 +43,7 @@ export interface LeaseOptions {
   readonly wallMs?: () => number
   /**
    * Called when a request fails. The election continues. Losing a race to another candidate is not an error, and
-   * neither is finding that the Lease does not exist yet.
+   * neither is finding that the Lease does not exist yet. By default, errors are written to stderr.
    */
   readonly onError?: (error: WatchError) => void
 }
@@ -67,7 +68,7 @@ const clusterClosed = Symbol('the cluster was closed')
  * over. By default, unsubscribing releases the Lease. Closing the cluster ends the election without releasing it. Most
  * programs need `runAsLeader` instead.
  *
- * @throws Error when the durations contradict each other
+ * @throws Error if `identity` is empty, or the durations are not positive or contradict each other
  */
 export function watchLeadership(cluster: Cluster, options: LeaseOptions): Observable<Leadership> {
   const election = resolveElectionSettings(options)
@@ -103,12 +104,14 @@ export async function runAsLeader(
   lead: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   const election = resolveElectionSettings(lease)
+  if (typeof lead !== 'function') throw new Error('expected a function to run as the leader')
   const lifetime = new AbortController()
   const stop = (): void => lifetime.abort()
   if (lease.signal.aborted) stop()
   lease.signal.addEventListener('abort', stop)
   const unregister = cluster.onClose?.(() => lifetime.abort(clusterClosed))
-  const terms = createTermRunner(lead, stop)
+  // `async` turns a synchronous exception into a rejection, after which the Lease is released.
+  const terms = createTermRunner(async (signal) => lead(signal), stop)
   // On shutdown, notify `lead` at once. `runElection` then awaits `terms.end`, and only afterwards releases the Lease.
   lifetime.signal.addEventListener('abort', terms.abort)
   try {
@@ -172,6 +175,9 @@ function createTermRunner(lead: (signal: AbortSignal) => Promise<void>, stopElec
 function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
   const { leaseDurationSeconds = 15, renewDeadlineSeconds = 10, retryPeriodSeconds = 2 } = options
   const { name, namespace, identity, clock = systemClock, random = Math.random } = options
+  // A Lease without a holder identity counts as released, so every candidate could take it.
+  if (!identity) throw new Error(`expected a unique identity, such as the Pod name, got ${JSON.stringify(identity)}`)
+  if (retryPeriodSeconds <= 0) throw new Error(`expected a positive retryPeriodSeconds, got ${retryPeriodSeconds}`)
   const isValid =
     leaseDurationSeconds > renewDeadlineSeconds && renewDeadlineSeconds > jitterFactor * retryPeriodSeconds
   if (!isValid) {
@@ -185,7 +191,7 @@ function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
     clock,
     random,
     wallMs: options.wallMs ?? (() => wallClockMs(clock)),
-    onError: options.onError ?? (() => undefined),
+    onError: options.onError ?? createErrorLog(`election for Lease ${namespace}/${name}`, clock),
   }
 }
 

@@ -86,7 +86,8 @@ export function buildAcquiredLease(state: LeaseState, candidate: LeaseCandidate,
     spec: {
       ...previousSpec,
       holderIdentity: candidate.identity,
-      leaseDurationSeconds: candidate.leaseDurationSeconds,
+      // The field is an integer. Rounding down would let another candidate take over while this one still leads.
+      leaseDurationSeconds: Math.ceil(candidate.leaseDurationSeconds),
       acquireTime: isHolder ? (previousSpec?.acquireTime ?? time) : time,
       renewTime: time,
       leaseTransitions: (previousSpec?.leaseTransitions ?? 0) + (isTransition ? 1 : 0),

@@ -1,7 +1,9 @@
 // The API requests with which a candidate in a leader election acquires, renews and releases a Lease. The election loop
 // in leadership.ts calls them. What to write, and when that is allowed, is decided in lease-machine.ts.
 
-import type { Cluster } from '../api/source.ts'
+import { resourcePath } from '../api/resource.ts'
+import type { Cluster, ClusterRequest } from '../api/source.ts'
+import { unthrottled } from '../api/unthrottled.ts'
 import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
 import type { Clock } from '../clock.ts'
 import {
@@ -16,6 +18,7 @@ import {
 } from './lease-machine.ts'
 
 const maxReleaseAttempts = 3
+const leases = { group: 'coordination.k8s.io', version: 'v1', plural: 'leases', isNamespaced: true }
 
 /** The options of an election (`LeaseOptions`) with the defaults filled in. */
 export interface ElectionSettings {
@@ -62,9 +65,7 @@ export async function tryAcquireOrRenew(
       const renewedState = await writeLease(cluster, election, state, limits())
       if (renewedState !== undefined) return { state: renewedState, isLeaderKnown: true }
     }
-    const storedLease = await cluster
-      .request<Lease>({ method: 'GET', path: leasePath(candidate), ...limits() })
-      .catch(ignoreNotFound)
+    const storedLease = await requestLease(cluster, candidate, { method: 'GET', ...limits() }).catch(ignoreNotFound)
     const observedState =
       storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
     // If another candidate holds the Lease, discard the time of this candidate's last renewal.
@@ -110,12 +111,7 @@ async function writeLease(
   const startedAtMs = clock.nowMs()
   const isNew = state.lease === undefined
   try {
-    const lease = await cluster.request<Lease>({
-      method: isNew ? 'POST' : 'PUT',
-      path: isNew ? collectionPath(candidate) : leasePath(candidate),
-      body,
-      ...limits,
-    })
+    const lease = await requestLease(cluster, candidate, { method: isNew ? 'POST' : 'PUT', body, ...limits })
     return { lease, changeObservedAtMs: startedAtMs, renewedAtMs: startedAtMs }
   } catch (thrown) {
     if (isConflict(thrown)) return undefined
@@ -128,12 +124,12 @@ async function writeLease(
  * shutdown aborted may still have been stored.
  */
 export async function releaseLease(cluster: Cluster, { candidate, wallMs, onError }: ElectionSettings): Promise<void> {
-  const request = { path: leasePath(candidate), timeoutMs: 5000 }
+  const request = { timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {
     try {
-      const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(ignoreNotFound)
+      const lease = await requestLease(cluster, candidate, { ...request, method: 'GET' }).catch(ignoreNotFound)
       if (lease?.spec?.holderIdentity === candidate.identity)
-        await cluster.request({ ...request, method: 'PUT', body: buildReleasedLease(lease, wallMs()) })
+        await requestLease(cluster, candidate, { ...request, method: 'PUT', body: buildReleasedLease(lease, wallMs()) })
       return
     } catch (thrown) {
       if (!isConflict(thrown) || attempt === maxReleaseAttempts) return onError(asWatchError(thrown, 'request'))
@@ -141,12 +137,19 @@ export async function releaseLease(cluster: Cluster, { candidate, wallMs, onErro
   }
 }
 
-function leasePath(candidate: LeaseCandidate): string {
-  return `${collectionPath(candidate)}/${encodeURIComponent(candidate.name)}`
-}
-
-function collectionPath({ namespace }: LeaseCandidate): string {
-  return `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`
+// A renewal must not wait behind the program's other requests. client-go's `resourcelock.NewFromKubeconfig` gives it a
+// client of its own.
+function requestLease(
+  cluster: Cluster,
+  { name, namespace }: LeaseCandidate,
+  request: Omit<ClusterRequest, 'path'>,
+): Promise<Lease> {
+  if (!name || !namespace) {
+    const message = 'expected a name and a namespace for the Lease'
+    throw new WatchError({ code: 'INF_REQUEST', step: 'request', message })
+  }
+  const path = resourcePath(leases, request.method === 'POST' ? { namespace } : { namespace, name })
+  return cluster.request(unthrottled({ ...request, path }))
 }
 
 function ignoreNotFound(thrown: unknown): undefined {

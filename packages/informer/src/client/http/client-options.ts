@@ -3,8 +3,8 @@
 /** The API client's rate limit, user agent and warning handler. */
 export interface ClientOptions {
   /**
-   * The maximum number of requests per second, like `--kube-api-qps`. Watches are not counted. Unlimited if omitted,
-   * zero or negative.
+   * The maximum number of requests per second, like `--kube-api-qps`. Watches and leader elections are not counted.
+   * Unlimited if omitted, zero or negative.
    */
   readonly qps?: number
   /** The number of requests that may be sent at once before `qps` applies. Defaults to 10. */

@@ -4,6 +4,7 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Resource } from '../../api/resource.ts'
 import type { Cluster, ClusterRequest, ResourceSource, Scope } from '../../api/source.ts'
+import { isUnthrottled } from '../../api/unthrottled.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { systemClock } from '../../clock.ts'
 import { createHttpClient, type HttpClient, type HttpClientOptions } from './http-client.ts'
@@ -21,7 +22,8 @@ const requestTimeoutMs = 70_000
  */
 export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOptions = {}): Cluster {
   const { clock = systemClock } = options
-  const client = withRateLimit(createHttpClient(auth, options), options, clock)
+  const unlimitedClient = createHttpClient(auth, options)
+  const client = withRateLimit(unlimitedClient, options, clock)
   const retryingClient = withRetries(client)
   // Users of the cluster, such as watches, register here so that `close` stops them.
   const closeHandlers = new Set<() => void | Promise<void>>()
@@ -34,7 +36,7 @@ export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOption
       ...createHttpSource(scope?.retries ? retryingClient : client, resource, scope),
       onClose,
     }),
-    request: (request) => sendRequest(retryingClient, request),
+    request: (request) => sendRequest(isUnthrottled(request) ? withRetries(unlimitedClient) : retryingClient, request),
     onClose,
     async close() {
       const stopped = [...closeHandlers].map((stop) => stop())

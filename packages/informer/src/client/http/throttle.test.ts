@@ -1,5 +1,10 @@
-import { expect, it } from 'vitest'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { expect, it, onTestFinished } from 'vitest'
 import { errorOfStatus } from '../../api/watch-error.ts'
+import { runAsLeader } from '../../leader-election/leadership.ts'
+import { fakeClock } from '../../testing/fake-clock.ts'
+import { connectKubeconfig } from '../connect-kubeconfig.ts'
 import { withRateLimit, withRetries } from './throttle.ts'
 
 function bench(status, failures = 0) {
@@ -40,4 +45,26 @@ it.each([
       .catch((error) => error.status.code),
   ).toBe(result)
   expect(sentAt.at(-1)).toBe(lastMs)
+})
+
+it("sends an election's requests while the program's own wait for qps", async () => {
+  const methods = []
+  const server = createServer((request, response) => {
+    methods.push(request.method)
+    response.setHeader('content-type', 'application/json').end('{"spec":{"holderIdentity":"one"}}')
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  const cluster = await connectKubeconfig({
+    text: '',
+    server: `http://127.0.0.1:${server.address().port}`,
+    qps: 0.001,
+    burst: 1,
+  })
+  const own = { method: 'DELETE', path: '/apis/coordination.k8s.io/v1/namespaces/n/leases/other' }
+  await cluster.request(own)
+  const waiting = cluster.request(own).catch(() => 'cancelled')
+  await runAsLeader(cluster, { name: 'l', namespace: 'n', identity: 'one', clock: fakeClock(), signal }, async () => {})
+  await cluster.close()
+  expect([await waiting, ...methods]).toEqual(['cancelled', 'DELETE', 'GET', 'PUT', 'GET', 'PUT'])
 })
