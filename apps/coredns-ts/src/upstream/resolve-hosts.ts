@@ -2,8 +2,10 @@
 // look up at run time. Names are treated as absolute, without a search path.
 
 import { Resolver } from 'node:dns/promises'
+import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
+import { findInHostsFile } from './hosts-file.ts'
 
-/** A hostname and the name servers to query. An empty list means the system's name servers. */
+/** A hostname and the name servers to query. An empty list means /etc/hosts, and then the system's name servers. */
 export interface HostToResolve {
   readonly host: string
   readonly resolvers: readonly string[]
@@ -43,6 +45,8 @@ async function resolveAddresses(
   servers: readonly string[],
   timeout = corefileTimeoutMs,
 ): Promise<string[]> {
+  const listed = servers.length === 0 ? findInHostsFile(readTextOrEmpty('/etc/hosts'), host) : []
+  if (listed.length > 0) return listed
   const resolver = new Resolver({ timeout, tries: 2 })
   if (servers.length > 0) resolver.setServers(servers)
   const lookupResults = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
