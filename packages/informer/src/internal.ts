@@ -1,4 +1,9 @@
 // Internal exports for the daemons. They may change in any release.
 
-export { readSystemCaCertificates, splitPemCertificates, verifyHostname } from './client/transport/go-trust.ts'
+export {
+  readSystemCaCertificates,
+  serverNameOptions,
+  splitPemCertificates,
+  verifyHostname,
+} from './client/transport/go-trust.ts'
 export { wallClockMs } from './clock.ts'

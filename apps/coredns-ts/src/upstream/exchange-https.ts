@@ -3,6 +3,7 @@
 
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { Agent } from 'node:https'
+import { isIPv6 } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import {
   type ExchangeOptions,
@@ -157,6 +158,7 @@ function toErrorResult(cause: unknown): ExchangeResult {
 }
 
 function authorityOf({ address, port, serverName }: Upstream): string {
-  const host = serverName ?? (address.includes(':') ? `[${address}]` : address)
+  const name = serverName || address
+  const host = isIPv6(name) ? `[${name}]` : name
   return port === 443 ? host : `${host}:${port}`
 }

@@ -53,7 +53,6 @@ export function requestHttp1(
     const request = httpsRequest({
       host: upstream.address,
       port: upstream.port,
-      ...(upstream.serverName === undefined ? {} : { servername: upstream.serverName }),
       method: isGet ? 'GET' : 'POST',
       path: isGet ? `${path}?dns=${body.toString('base64url')}` : path,
       headers: { accept: contentType, ...(isGet ? {} : { 'content-type': contentType }) },

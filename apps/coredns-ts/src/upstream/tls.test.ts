@@ -22,7 +22,8 @@ let directory = ''
 const at = (name) => join(directory, name)
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), 'kwtest-upstream-'))
-  const names = 'subjectAltName=DNS:dns.test,DNS:*.wild.test,DNS:a*.part.test,IP:127.0.0.1'
+  const names =
+    'subjectAltName=DNS:dns.test,DNS:*.wild.test,DNS:a*.part.test,IP:127.0.0.1,IP:192.0.2.53,IP:2001:db8::53'
   for (const [name, issuer] of [['root'], ['ca', 'root'], ['other', 'root'], ['leaf', 'ca']]) {
     const signed = issuer ? ` -CA ${issuer} -CAkey ${issuer}.key -addext ${names}` : ''
     const line = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name}.test -out ${name} -keyout ${name}.key${signed}`
@@ -120,7 +121,7 @@ describe.each([
   const query = queryOf('a.test.', rrType.A)
   const reply = Buffer.from(encodeReply(query, emptyReply))
 
-  async function start() {
+  async function start(serverName = 'dns.test') {
     const [cert, key] = ['leaf', 'leaf.key'].map((name) => readFileSync(at(name)))
     const [server, sockets, client] = [create({ cert, key }), [], createClient()]
     await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening')
@@ -128,7 +129,7 @@ describe.each([
       server.close()
       for (const socket of sockets) socket.destroy()
     })
-    const upstream = { ...server.address(), transport: 'https', serverName: 'dns.test' }
+    const upstream = { ...server.address(), transport: 'https', serverName }
     /** Sends a query. `onRequest` acts as the upstream's request handler. */
     const ask = async (onRequest = (response) => response.end(reply), more = {}) => {
       server
@@ -144,6 +145,26 @@ describe.each([
     }
     return { ask, server, sockets, close: client.close, abandon: () => client.abandonExchange(upstream, query) }
   }
+
+  it.each([
+    ['dns.test', 'dns.test'],
+    ['dns.test.', 'dns.test'],
+    ['192.0.2.53', false],
+    ['2001:db8::53', false],
+    ['[2001:db8::53]', false],
+  ])('with the server name %s, receives the SNI %s', async (serverName, sni) => {
+    const { ask, server } = await start(serverName)
+    const names = new Set()
+    server.on('secureConnection', ({ servername }) => names.add(servername))
+    expect([await ask(), ...names]).toEqual(['reply', sni])
+  })
+
+  it.each(['other.test.', '192.0.2.54'])(
+    'is rejected as %s, although its certificate has its address',
+    async (name) => {
+      expect(await (await start(name)).ask()).toContain('x509: certificate is valid for')
+    },
+  )
 
   it.each(['after', 'during'])('is disconnected when the client closes %s a query, which is answered', async (when) => {
     const { ask, server, sockets, close } = await start()

@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
-import { readSystemCaCertificates, splitPemCertificates, verifyHostname } from '@kubewire/informer/internal'
+import { readSystemCaCertificates, serverNameOptions, splitPemCertificates } from '@kubewire/informer/internal'
 import { fileErrorOf } from '../config/file-error.ts'
 
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
@@ -37,9 +37,7 @@ export class UpstreamTlsCache {
       host: address,
       port,
       secureContext: this.loadContext(tls),
-      // Unlike Node's default check, `verifyHostname` accepts neither the Common Name nor partial wildcards.
-      checkServerIdentity: (host, { raw }) => verifyHostname(host, raw),
-      ...(serverName === undefined ? {} : { servername: serverName }),
+      ...serverNameOptions(serverName || address),
       ...(sourceAddress === undefined ? {} : { localAddress: sourceAddress }),
     }
   }

@@ -54,6 +54,16 @@ export function verifyHostname(host: string, certificate: Buffer | string): Erro
   return Object.assign(new Error(message), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
 }
 
+/** Returns the TLS options that send `host` as SNI where that is allowed, and verify the certificate against it. */
+export function serverNameOptions(host: string): Pick<tls.ConnectionOptions, 'servername' | 'checkServerIdentity'> {
+  const name = host.replace(/\.$/, '').replace(/^\[(.*:.*)\]$/, '$1')
+  return {
+    // RFC 6066 §3: SNI must not be an IP address or end in a dot.
+    ...(isIP(name) ? {} : { servername: name }),
+    checkServerIdentity: (_host, peer) => verifyHostname(name, peer.raw),
+  }
+}
+
 function hasSubjectAltName(certificate: X509Certificate, name: string): boolean {
   // OpenSSL would treat a leading dot as matching any subdomain.
   if (name === '' || name.startsWith('.')) return false

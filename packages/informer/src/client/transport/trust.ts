@@ -2,9 +2,8 @@
 // expected host name. `TlsMaterial` holds the cluster's TLS settings, under the names of Node's options (`ca`, `cert`).
 // Where Node's OpenSSL differs from Go, verification follows Go, so that certificates that work with kubectl work here.
 
-import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext } from 'node:tls'
-import { readSystemCaCertificates, splitPemCertificates, verifyHostname } from './go-trust.ts'
+import { readSystemCaCertificates, serverNameOptions, splitPemCertificates } from './go-trust.ts'
 import type { EnvironmentVariables } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
 
@@ -52,7 +51,6 @@ export function buildTlsOptions(
   material: TlsMaterial,
 ): ConnectionOptions {
   const { cert, key } = material
-  const name = host.replace(/\.$/, '')
   const verifiesPeer = material.rejectUnauthorized !== false
   return {
     // As in Go, every listed certificate is a trust anchor, even an intermediate CA or the server's own certificate.
@@ -63,8 +61,6 @@ export function buildTlsOptions(
       key,
     }),
     rejectUnauthorized: verifiesPeer,
-    // RFC 6066 §3: SNI must not be an IP address or end in a dot.
-    ...(isIP(name) ? {} : { servername: name }),
-    checkServerIdentity: (_host, peer) => verifyHostname(name, peer.raw),
+    ...serverNameOptions(host),
   }
 }
