@@ -19,6 +19,8 @@ interface ParserState {
   readonly fileName: string
   readonly origin: Name
   readonly ttlSeconds: number | undefined
+  /** Whether `ttlSeconds` comes from a `$TTL` directive, also one of an including file. */
+  readonly hasTtlDirective: boolean
   /** The nesting depth of `$INCLUDE`. */
   readonly depth: number
   /** Running totals for the whole zone, which are checked against the limits. */
@@ -38,7 +40,14 @@ const generatedTtl = 3600
 export function readZoneRecords(text: string, fileName: string, origin: Name, readFile: ReadZoneFile): ZoneRecords {
   return readText(
     text,
-    { fileName, origin, ttlSeconds: undefined, depth: 0, counts: { includes: 0, generated: 0 } },
+    {
+      fileName,
+      origin,
+      ttlSeconds: undefined,
+      hasTtlDirective: false,
+      depth: 0,
+      counts: { includes: 0, generated: 0 },
+    },
     readFile,
   )
 }
@@ -50,8 +59,7 @@ function readText(text: string, state: ParserState, readFile: ReadZoneFile): Zon
   counts.generated += countGenerated(text)
   if (counts.generated > maxGenerated)
     return { error: `${fileName}: dns: $GENERATE makes more than ${maxGenerated} records` }
-  let { origin, ttlSeconds } = state
-  let hasTtlDirective = false
+  let { origin, ttlSeconds, hasTtlDirective } = state
   // The name of the previous record. An indented line has no name of its own, and uses this one.
   let owner = origin
   const records: DnsRecord[] = []
@@ -80,7 +88,7 @@ function readText(text: string, state: ParserState, readFile: ReadZoneFile): Zon
       case '$GENERATE': {
         const inner =
           tokens[0].text === '$INCLUDE'
-            ? includedRecords(line, { ...state, origin, ttlSeconds }, readFile)
+            ? includedRecords(line, { ...state, origin, ttlSeconds, hasTtlDirective }, readFile)
             : generatedRecords(line, { ...state, origin }, readFile)
         // An error in the directive itself is reported at this line. An error in an included or generated record
         // already contains its own position.
@@ -93,7 +101,7 @@ function readText(text: string, state: ParserState, readFile: ReadZoneFile): Zon
     const parsed = parseRecordLine(tokens, isIndented, { origin, owner, ttlSeconds })
     if ('error' in parsed) return { error: `${fileName}: dns: ${parsed.error} at line: ${parsed.place}` }
     owner = parsed.record.name
-    // Without a `$TTL` directive in the same file, a record's TTL becomes the default for later records.
+    // Without a `$TTL` directive, a record's TTL becomes the default for later records.
     if (!hasTtlDirective) ttlSeconds = parsed.record.ttlSeconds
     records.push(parsed.record)
   }
@@ -131,5 +139,5 @@ function generatedRecords(
   const template = tokens.slice(2).map(({ text, isQuoted }) => (isQuoted ? `"${text}"` : text))
   const generated = generateLines(tokens[1]?.text ?? '', template.join(' '))
   if ('error' in generated) return { directiveError: generated.error }
-  return readText(generated.lines.join('\n'), { ...state, ttlSeconds: generatedTtl }, readFile)
+  return readText(generated.lines.join('\n'), { ...state, ttlSeconds: generatedTtl, hasTtlDirective: false }, readFile)
 }
