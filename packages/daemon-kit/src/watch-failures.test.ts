@@ -20,3 +20,11 @@ it('logs each cause once, and again only after a watch has opened', async () => 
   onError(refused)
   expect(lines).toEqual(['connection refused', '403', 'recovered', 'connection refused'])
 })
+
+it('logs neither a failure nor a recovery after a 410', async () => {
+  const log = vi.fn()
+  const { source, onError } = reportWatchFailures({ watch: async () => [] }, { failed: log, recovered: log })
+  onError(new WatchError({ code: 'INF_EXPIRED', step: 'watch', message: '410 too old resource version' }))
+  await source.watch()
+  expect(log).not.toHaveBeenCalled()
+})

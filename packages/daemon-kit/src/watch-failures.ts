@@ -16,12 +16,18 @@ const fixes: { readonly [code in WatchError['code']]?: string } = {
   INF_CONNECT: "if this persists, check the API server's address and that this Pod or node can reach it",
   INF_TLS: "check that the CA certificate and the server's name match the API server's certificate",
   INF_UNAUTHORIZED: 'replace the expired or invalid token or client certificate',
-  INF_FORBIDDEN: "grant list and watch on this resource in the ClusterRole, and check the ClusterRoleBinding's subject",
+  INF_FORBIDDEN:
+    "if this persists, grant list and watch on this resource in the ClusterRole, and check the ClusterRoleBinding's subject",
   INF_NOT_FOUND: "check that the cluster's version or CRDs provide this resource",
 }
 
 // After this many distinct messages, all are forgotten and may be logged again. This limits memory use.
 const maxRememberedMessages = 100
+
+/** Reports whether an error is a 410, which follows every restart of the API server. The informer just relists. */
+export function isExpiredWatch(error: Error): boolean {
+  return 'code' in error && error.code === 'INF_EXPIRED'
+}
 
 /**
  * Reports the failures and recoveries of `source`, the list and watch client of one resource, to `log`. The caller must
@@ -45,7 +51,7 @@ export function reportWatchFailures<T extends KubeObject>(
       },
     },
     onError(error) {
-      if (reported.has(error.message)) return
+      if (isExpiredWatch(error) || reported.has(error.message)) return
       if (reported.size === maxRememberedMessages) reported.clear()
       reported.add(error.message)
       log.failed(error, fixes[error.code])

@@ -6,6 +6,7 @@
 // each get their own factory, because an older RBAC role may forbid reading them, and that must not block the others.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
+import { isExpiredWatch } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
   createInformerFactory,
@@ -77,7 +78,8 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     unblockStartup = resolve
   })
   const logError = (error: Error): void => {
-    if (!closing.signal.aborted) log.warn('failed to read Gateway API objects, retrying', { error: error.message })
+    if (!closing.signal.aborted && !isExpiredWatch(error))
+      log.warn('failed to read Gateway API objects, retrying', { error: error.message })
   }
   const onError = (error: Error): void => {
     logError(error)

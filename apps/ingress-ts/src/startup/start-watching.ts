@@ -1,6 +1,7 @@
 // The step of the controller's startup that starts tracking the changing inputs of the nginx configuration: Kubernetes
 // objects, the addresses of DNS names, and the TCP and UDP ports that nginx cannot bind (busy ports).
 
+import { isExpiredWatch } from '@kubewire/daemon-kit/internal'
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
 import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'
 import { watchGatewayObjects } from '../cluster/gateway-objects.ts'
@@ -38,7 +39,8 @@ export async function startWatching(
     gatewayObjects: flags['enable-gateway-api'] ? watchGatewayObjects(cluster, namespace, log) : undefined,
     watchesNamespaces: flags['watch-namespace-selector'] !== '',
     resyncPeriodMs: flags['sync-period'],
-    onError: (error) => log.warn('API request failed, retrying', { error: error.message }),
+    onError: (error) =>
+      log[isExpiredWatch(error) ? 'debug' : 'warn']('API request failed, retrying', { error: error.message }),
   })
   shutdown.defer('informers', () => clusterState.close())
   const resolver = createNameResolver(createHostLookup(), (key) =>
