@@ -4,6 +4,7 @@
 import { planCleanup } from '@kubewire/iptables-gen'
 import { type CleanupScope, listCleanupChains, listCleanupJumps } from '@kubewire/iptables-gen/internal'
 import type { Iptables, IptablesVariant } from './iptables.ts'
+import { IptablesError } from './iptables-errors.ts'
 import { isMissingLegacyTable, readTable } from './read-table.ts'
 
 /** Rules or other state that a cleanup failed to remove. */
@@ -11,6 +12,8 @@ export interface CleanupFailure {
   readonly reason: string
   /** True if only chains remain and the jumps to them are gone, so that they match no packets. */
   readonly isUnreferenced?: boolean
+  /** True if the process may not read an iptables-legacy table. Whether that has old rules is unknown. */
+  readonly isDenied?: boolean
 }
 
 /** Receives the listing of rules that are about to be removed. */
@@ -59,6 +62,8 @@ export async function cleanUpTable(
     })
     return []
   } catch (error) {
+    if (variant === 'legacy' && error instanceof IptablesError && error.isDenied)
+      return [{ reason: `iptables-legacy needs CAP_NET_RAW and CAP_NET_ADMIN: ${error.message}`, isDenied: true }]
     return toCleanupFailures(error)
   }
 }

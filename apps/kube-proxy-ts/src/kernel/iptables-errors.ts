@@ -15,6 +15,8 @@ export class IptablesError extends Error {
   readonly exitCode: number | undefined
   /** Whether a retry may succeed. False only if the program is not installed. */
   readonly isRetryable: boolean
+  /** Whether the kernel denied access, as it does without the necessary capability. */
+  isDenied = false
   constructor(code: IptablesError['code'], message: string, exitCode: number | undefined, cause?: unknown) {
     super(message, cause === undefined ? undefined : { cause })
     this.code = code
@@ -65,12 +67,14 @@ export async function withIptablesErrors<T extends CommandResult>(command: Promi
 
 export function commandError(code: IptablesError['code'], commandLine: string, result: CommandResult): IptablesError {
   const text = result.stderr.trim().slice(0, 2000)
-  return new IptablesError(
+  const error = new IptablesError(
     code,
     `${commandLine} exited with status ${result.exitCode ?? result.signal}: ${text}`,
     result.exitCode,
     result.signal,
   )
+  error.isDenied = text.includes('Permission denied (you must be root)')
+  return error
 }
 
 // Builds the error for a failed restore. iptables reports only the number of the rejected line, so the surrounding

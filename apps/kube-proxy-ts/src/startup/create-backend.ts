@@ -6,7 +6,7 @@ import type { Informer } from '@kubewire/informer'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { parseCidrSloppy, type ServiceCidr } from '@kubewire/kube-model'
 import { cleanUpOtherModes, listsObsoleteChains } from '../kernel/cleanup.ts'
-import { type CleanupFailure, mayLeaveActiveRules } from '../kernel/cleanup-table.ts'
+import type { CleanupFailure } from '../kernel/cleanup-table.ts'
 import { createIptablesBackend } from '../kernel/iptables-backend.ts'
 import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
@@ -35,7 +35,6 @@ export function createBackend(
   dependencies: BackendDependencies,
 ): { readonly backend: RuleBackend; readonly leftoverRemoval: LeftoverRemoval } {
   const { removeOldRules, onFirstListing } = createOldRuleRemover(context, usableFamily, dependencies)
-  // Retries `removeOldRules` until it reports no failure.
   const leftoverRemoval = createLeftoverRemoval(removeOldRules, context)
   const backend = createModeBackend(context, usableFamily, dependencies, onFirstListing)
   return { backend: withLeftoverRemoval(backend, leftoverRemoval), leftoverRemoval }
@@ -53,8 +52,6 @@ function createOldRuleRemover(
   usableFamily: UsableFamily,
   { flowTracker, onStaleFlows }: BackendDependencies,
 ): OldRuleRemover {
-  // Whether packets could still reach the other modes' rules before the current attempt to remove them.
-  let areOldRulesActive = true
   // Obsolete chains are those of IPVS or userspace mode. Assume that they exist until the first listing shows
   // otherwise.
   let mayHaveObsoleteChains = true
@@ -70,15 +67,10 @@ function createOldRuleRemover(
         log.info('Removed the rules of another proxy mode or iptables variant', {
           family: familyName(usableFamily.family),
         })
-      // If the old rules were active until this attempt, they may have sent new UDP flows to endpoints that no longer
-      // exist, so request a conntrack cleanup.
-      if (areOldRulesActive) {
-        for (const listing of oldRuleListings) flowTracker.recordPreviousRules(listing)
-        onStaleFlows()
-      }
+      // The old rules may have sent new UDP flows to endpoints that no longer exist, so request a conntrack cleanup.
+      for (const listing of oldRuleListings) flowTracker.recordPreviousRules(listing)
+      onStaleFlows()
     }
-    // Chains that could not be removed are inactive once the jumps to them are gone.
-    areOldRulesActive = mayLeaveActiveRules(failures)
     return failures
   }
   const onFirstListing = (listing: string): void => {

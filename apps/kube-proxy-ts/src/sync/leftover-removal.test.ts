@@ -30,16 +30,17 @@ it('retries a removal that failed without another sync, and counts the failure',
 })
 
 it.each([
-  ['rules that may be active', false, 3],
-  ['unreferenced chains', true, 1],
-])('logs %s once and keeps retrying (unreferenced: %s, failures: %i)', async (_name, isUnreferenced, failures) => {
+  ['rules that may be active', 4, [{}]],
+  ['unreferenced chains', 1, [{ isUnreferenced: true }]],
+  ['a table that it may not read', 1, [{ isDenied: true }]],
+  ['active rules beside permanent failures', 4, [{ isDenied: true }, { isUnreferenced: true }, {}]],
+])('logs %s once, and makes %i attempts', async (_name, attempts, failures) => {
   const { remove, inc, warn, removal, sync } = proxy()
-  for (let i = 0; i < 3; i++) remove.mockResolvedValueOnce([{ reason: 'nat cannot be read', isUnreferenced }])
+  for (let i = 0; i < 3; i++) remove.mockResolvedValueOnce(failures.map((one) => ({ reason: 'nat', ...one })))
   await sync()
   await removal.oldRulesInactive
-  expect(remove).toHaveBeenCalledTimes(isUnreferenced ? 1 : 4)
-  await vi.waitUntil(() => remove.mock.calls.length === 4, { interval: 1 })
-  expect([warn.mock.calls.length, inc.mock.calls.length]).toEqual([1, failures])
+  await new Promise(setImmediate)
+  expect([remove, warn, inc].map(({ mock }) => mock.calls.length)).toEqual([attempts, 1, Math.min(attempts, 3)])
 })
 
 it('removes nothing during a shutdown', async () => {

@@ -6,21 +6,22 @@ import { type CleanupFailure, mayLeaveActiveRules, toCleanupFailures } from '../
 import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { ProxyContext } from '../proxy-context.ts'
 
-/** A removal that is retried every `syncPeriod` until it succeeds. */
+/** A removal that is retried every `syncPeriod` until it succeeds, or only permanent failures remain. */
 export interface LeftoverRemoval {
   /** Starts the removal, and resolves when the first attempt has ended. Later calls return the same promise. */
   start(): Promise<void>
-  /** Resolves when no old rule can match a packet any more. Retries continue while chains without jumps remain. */
+  /** Resolves after the last attempt, when no old rule that the proxy may read can match a packet. */
   readonly oldRulesInactive: Promise<void>
 }
 
 const activeMessage = 'Failed to remove the leftovers of another proxy mode; retrying'
 const unreferencedMessage =
-  'Removed the jumps of another proxy mode, but not its unused KUBE- chains; they stay until the table can be read or the node reboots'
+  'Removed the jumps of another proxy mode, but not its unused KUBE- chains; the next start tries again'
+const deniedMessage = 'Not permitted to look for the leftovers of another proxy mode; the next start tries again'
 
 /**
  * Retries `remove`, which resolves to what it could not remove. A failure is logged only if it differs from the
- * previous one. The metric counts each logged failure, and also repeated ones while old rules may still match packets.
+ * previous one. The metric counts every failed attempt.
  */
 export function createLeftoverRemoval(
   remove: () => Promise<readonly CleanupFailure[]>,
@@ -35,13 +36,13 @@ export function createLeftoverRemoval(
   const attempt = async (): Promise<void> => {
     if (shutdown.signal.aborted) return
     const failures = await remove().catch(toCleanupFailures)
-    const isActive = mayLeaveActiveRules(failures)
-    if (!isActive) onOldRulesInactive()
+    const isLastAttempt = failures.every(({ isUnreferenced, isDenied }) => isUnreferenced || isDenied)
+    if (isLastAttempt) onOldRulesInactive()
     if (failures.length === 0) return
     const err = [...new Set(failures.map(({ reason }) => reason))].join('; ')
-    const isNewError = err !== loggedError
-    if (isActive || isNewError) metrics.leftoverRemovalFailures.inc()
-    if (isNewError) log.warn(isActive ? activeMessage : unreferencedMessage, { err })
+    metrics.leftoverRemovalFailures.inc()
+    if (isLastAttempt) return log.warn(mayLeaveActiveRules(failures) ? deniedMessage : unreferencedMessage, { err })
+    if (err !== loggedError) log.warn(activeMessage, { err })
     loggedError = err
     void clock.sleep(configuration.syncPeriodMs, shutdown.signal).then(attempt)
   }
