@@ -4,7 +4,7 @@ import type { Manifest } from '@kubewire/iptables-gen/cases'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
-import { startDaemon } from '../harness/daemon.ts'
+import { bundleDaemon, startDaemon } from '../harness/daemon.ts'
 import { createNetns, whyNoNetns } from '../harness/netns.ts'
 
 const reason = whyNoNetns()
@@ -29,9 +29,19 @@ async function startAfter(script: string, ...flags: string[]) {
     '--conntrack-max-per-core=0',
     ...flags,
   ]
-  const daemon = await startDaemon({ daemon: 'kube-proxy-ts', netns, args })
-  onTestFinished(() => daemon.stop('SIGKILL'))
-  return { sh, daemon, eventually: (text: string) => expect.poll(() => sh(text), { timeout: 60_000, interval: 200 }) }
+  const start = async () => {
+    const started = await startDaemon({ daemon: 'kube-proxy-ts', netns, args })
+    onTestFinished(() => started.stop('SIGKILL'))
+    return started
+  }
+  const daemon = await start()
+  const restart = () => daemon.stop('SIGKILL').then(start)
+  return {
+    sh,
+    daemon,
+    restart,
+    eventually: (text: string) => expect.poll(() => sh(text), { timeout: 60_000, interval: 200 }),
+  }
 }
 
 const ipvsMode = `ip link add kube-ipvs0 type veth peer name other-end
@@ -119,21 +129,48 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts on a shared node', () => {
   it.each([
     ['nftables', ['jump KUBE-FIREWALL']],
     ['iptables', expect.arrayContaining(['jump KUBE-FIREWALL', 'jump KUBE-SERVICES'])],
-  ])('in %s mode warns once about an unreadable nat table, and deletes its stale chains later', async (mode, jumps) => {
-    const { sh, daemon, eventually } = await startAfter(
-      unreadableTables,
-      `--proxy-mode=${mode}`,
-      '--iptables-sync-period=1s',
-    )
-    const warnings = () => daemon.output().match(/^[WE]\d.*(?:table|leftovers).*(?:Parsing|native).*/gm) ?? []
-    await eventually('curl -s 127.0.0.1:10256/healthz?synced -o /dev/null -w %{http_code} || true').toBe('200')
-    const rules = await sh('nft list table ip filter; nft list table ip nat')
-    expect(rules.match(/jump KUBE-(?!SVC-OLD)\S+/g)).toEqual(jumps)
-    expect([rules.match(/"vpn"/g).length, rules.includes('chain KUBE-SVC-OLD')]).toEqual([2, true])
-    await sh('nft flush chain ip nat vpn')
-    await eventually('nft list table ip nat').not.toContain('KUBE-SVC-OLD')
-    expect(warnings()).toEqual([expect.stringContaining('nat')])
-    expect(await sh('cat /proc/net/ip_tables_names 2>/dev/null || true')).toBe('')
+  ])(
+    'in %s mode warns once about an unreadable nat table, whose stale chains are deleted later',
+    async (mode, jumps) => {
+      const { sh, daemon, eventually, restart } = await startAfter(
+        unreadableTables,
+        `--proxy-mode=${mode}`,
+        '--iptables-sync-period=1s',
+      )
+      const warnings = () => daemon.output().match(/^[WE]\d.*(?:table|leftovers).*(?:Parsing|native).*/gm) ?? []
+      await eventually('curl -s 127.0.0.1:10256/healthz?synced -o /dev/null -w %{http_code} || true').toBe('200')
+      const rules = await sh('nft list table ip filter; nft list table ip nat')
+      expect(rules.match(/jump KUBE-(?!SVC-OLD)\S+/g)).toEqual(jumps)
+      expect([rules.match(/"vpn"/g).length, rules.includes('chain KUBE-SVC-OLD')]).toEqual([2, true])
+      await sh('nft flush chain ip nat vpn')
+      if (mode === 'nftables') await restart()
+      await eventually('nft list table ip nat').not.toContain('KUBE-SVC-OLD')
+      expect(warnings()).toEqual([expect.stringContaining('nat')])
+      expect(await sh('cat /proc/net/ip_tables_names 2>/dev/null || true')).toBe('')
+    },
+  )
+
+  it('exits with 0 and a warning if --cleanup leaves only unreferenced chains', async () => {
+    const { sh, daemon } = await startAfter(unreadableTables, '--cleanup')
+    expect((await daemon.ended).exitCode).toBe(0)
+    expect(daemon.output()).toMatch(/^W.*unused KUBE- chains/m)
+    expect(await sh('nft list table ip nat')).not.toContain('jump KUBE-SERVICES')
+  })
+
+  it('exits with 1 and names CAP_NET_RAW if --cleanup may not read iptables-legacy', async () => {
+    const netns = await createNetns('shared')
+    onTestFinished(() => netns.close())
+    await netns.mustRun('iptables-legacy', ['-w', '-S'])
+    const main = await bundleDaemon('apps/kube-proxy-ts/src/main.ts')
+    const result = await netns.run('setpriv', ['--bounding-set=-net_raw', process.execPath, main, '--cleanup'])
+    expect([result.exitCode, result.stderr]).toEqual([1, expect.stringContaining('CAP_NET_RAW')])
+  })
+
+  it('removes a native nft rule from one of its own chains', async () => {
+    const { sh, eventually } = await startAfter('', '--proxy-mode=iptables', '--iptables-sync-period=1s')
+    await eventually('iptables-save').toContain('shop/web')
+    await sh('nft insert rule ip nat KUBE-SERVICES ct state established accept')
+    await eventually('nft list chain ip nat KUBE-SERVICES').not.toContain('established')
   })
 
   it('serves NodePorts on an address that arrives, and not on one that has left', async () => {

@@ -18,6 +18,7 @@ export {
   needsRouteLocalnet,
   planSysctls,
 } from './config/sysctls.ts'
+export { allowsForeignRules, extractChainListings, planAuditTurn } from './plan/audit.ts'
 export type { CleanupScope } from './plan/cleanup.ts'
 export { type CleanupJump, listCleanupChains, listCleanupJumps } from './plan/known-rules.ts'
 export { findNewProblems } from './proxy/new-problems.ts'

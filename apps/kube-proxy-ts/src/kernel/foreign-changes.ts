@@ -1,6 +1,5 @@
 // Detects that another process has changed individual proxy rules in the kernel. It periodically runs an audit, which
-// compares the kernel's rules with those that the proxy installed. In iptables mode, each audit checks only a few
-// chains, in rotation, so a change may take several periods to be found. The canary chains (canary.ts) are not enough,
+// compares the kernel's rules with those that the proxy installed. The canary chains (canary.ts) are not enough,
 // because they detect only a flush of a whole table.
 
 import type { Clock } from '@kubewire/daemon-kit'

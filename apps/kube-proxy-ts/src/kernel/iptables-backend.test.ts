@@ -1,7 +1,8 @@
-import { buildRuleset, proxyOptions } from '@kubewire/iptables-gen'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { buildRuleset, printSaveRule, proxyOptions } from '@kubewire/iptables-gen'
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { unprintableChain } from './iptables.ts'
 import { createIptablesBackend } from './iptables-backend.ts'
 
@@ -118,19 +119,106 @@ it.each([
   expect(iptables[method].mock.calls.join()).toContain('--to-destination 10.244.1.0')
 })
 
-it('reports a missing chain in an audit, unless a sync ran during the listing', async () => {
-  const { iptables, backend, sync } = start()
-  await sync(1)
-  expect(await backend.audit()).toMatch(/^(?:nat|filter) /)
-  iptables.listChain.mockImplementationOnce(async () => void (await sync(2)))
-  expect(await backend.audit()).toBeUndefined()
+/** Starts a backend on a kernel that has the rules of the last finished restore, and lists them through `edit`. */
+async function startAudited(variant, services = 1) {
+  const node = { nowMs: 0, largeReadMs: 0, edit: (text) => text, onRead() {} }
+  const { iptables, backend } = start({ variant, clock: { nowMs: () => node.nowMs } })
+  let inKernel = { tables: { filter: new Map(), nat: new Map() } }
+  const print = ({ name, rules }) =>
+    [`:${name} - [0:0]\n`, ...rules.map((rule) => `-A ${name} ${printSaveRule(rule, 4)}\n`)].join('')
+  const read = async (table, names) => {
+    await Promise.resolve()
+    node.onRead()
+    await nextTurn()
+    if (table === 'nat' && names.includes('KUBE-SERVICES')) node.nowMs += node.largeReadMs
+    return node.edit(names.map((name) => print(inKernel.tables[table].get(name))).join(''))
+  }
+  iptables.save.mockImplementation((table) => read(table, [...inKernel.tables[table].keys()]))
+  iptables.listChain.mockImplementation((table, name) => read(table, [name]))
+  let round = 0
+  const sync = () => {
+    round += 1
+    const objects = Array.from({ length: services }, (_, i) => [
+      service(`shop/s${i}`, { clusterIP: `10.${round}.${i >> 8}.${i & 255}` }),
+      endpointSlice(`shop/s${i}`, ['10.244.1.5']),
+    ])
+    const built = buildRuleset(snapshotOf(objects.flat()), proxyOptions({ family: 4, nodeName: 'edge' }))
+    iptables.restore.mockImplementation(async () => {
+      inKernel = built.ruleset
+    })
+    return backend.apply(built)
+  }
+  await sync()
+  /** Returns the number of periods until an audit finds a difference. */
+  const periodsToFind = async () => {
+    for (let periods = 1; periods < 20; periods++) {
+      node.nowMs += 30_000
+      if (await backend.audit()) return periods
+    }
+  }
+  return Object.assign(node, { iptables, sync, audit: backend.audit, periodsToFind })
+}
+
+const withoutClusterIp = (text) => text.replace(/^-A KUBE-SERVICES .*\n/m, '')
+const withoutJump = (text) => text.replace(/^-A PREROUTING .*\n/m, '')
+
+describe.each(['nft', 'legacy'])('the audit with iptables-%s', (variant) => {
+  it('finds a change to a shared chain or a jump in any turn with 501 Services', async () => {
+    const node = await startAudited(variant, 501)
+    expect(await node.audit()).toBeUndefined()
+    node.edit = withoutClusterIp
+    expect(await node.audit()).toContain('nat KUBE-SERVICES: a rule is missing')
+    node.edit = withoutJump
+    expect(await node.audit()).toContain('nat PREROUTING: a rule is missing')
+  })
+
+  it('finds only a foreign change if a sync starts during every read', async () => {
+    const node = await startAudited(variant)
+    node.onRead = node.sync
+    expect(await node.audit()).toBeUndefined()
+    node.edit = withoutClusterIp
+    expect(await node.audit()).toContain('nat KUBE-SERVICES')
+  })
+
+  it.each([
+    [499, 1],
+    [1200, 3],
+    [10_000, 4],
+  ])('repeats a read that takes %i ms after %i periods', async (largeReadMs, periods) => {
+    const node = Object.assign(await startAudited(variant), { largeReadMs })
+    await node.audit()
+    node.edit = withoutClusterIp
+    expect(await node.periodsToFind()).toBe(periods)
+  })
+
+  it("reaches the last Service's chains although slow reads are skipped", async () => {
+    const node = Object.assign(await startAudited(variant, 20), { largeReadMs: 600 })
+    node.edit = (text) => text.replace(/^-A KUBE-SEP-.*shop\/s9\b.*\n/m, '')
+    expect(await node.periodsToFind()).toBe(variant === 'nft' ? 2 : 3)
+  })
 })
 
-it('audits an unprintable chain by checking its rules individually', async () => {
-  const { iptables, backend, sync } = start()
-  await sync(1)
-  iptables.listChain.mockResolvedValue(unprintableChain)
-  expect(await backend.audit()).toBeUndefined()
-  iptables.hasRule.mockResolvedValue(false)
-  expect(await backend.audit()).toContain('a rule is missing')
+it('checks the jumps in every turn while a large chain is skipped', async () => {
+  const node = Object.assign(await startAudited('nft'), { largeReadMs: 10_000 })
+  await node.audit()
+  node.edit = withoutJump
+  expect(await node.periodsToFind()).toBe(1)
+})
+
+it('audits chain by chain if iptables-legacy-save fails', async () => {
+  const node = await startAudited('legacy')
+  node.iptables.save.mockRejectedValue(new Error("Can't find library for target"))
+  expect(await node.audit()).toBeUndefined()
+  node.edit = withoutJump
+  expect(await node.audit()).toContain('nat PREROUTING')
+})
+
+it("accepts a native nft rule beside the jumps of a built-in chain, but not in the proxy's own chain", async () => {
+  const node = await startAudited('nft')
+  node.edit = (text) => (text.startsWith(':INPUT') ? unprintableChain : text)
+  expect(await node.audit()).toBeUndefined()
+  node.iptables.hasRule.mockResolvedValueOnce(false)
+  expect(await node.audit()).toContain('a rule is missing')
+  node.edit = (text) => (text.startsWith(':KUBE-SERVICES') ? unprintableChain : text)
+  expect(await node.audit()).toContain('KUBE-SERVICES: unexpected')
 })

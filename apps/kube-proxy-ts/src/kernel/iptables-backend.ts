@@ -5,18 +5,11 @@
 // `apply`. Between syncs, `audit` checks whether another program has changed the rules, and describes the first
 // difference it finds.
 
-import {
-  auditChain,
-  auditTurn,
-  planRestore,
-  printRestoreRule,
-  printStepParts,
-  type RestoreStep,
-  type Ruleset,
-  splitWords,
-} from '@kubewire/iptables-gen'
+import { planRestore, printStepParts, type RestoreStep, type Ruleset } from '@kubewire/iptables-gen'
+import { createCommandQueue } from './command-queue.ts'
 import { createInstalledRulesReader, type InstalledRulesReaderOptions } from './installed-rules.ts'
-import { type Iptables, unprintableChain } from './iptables.ts'
+import type { Iptables } from './iptables.ts'
+import { createIptablesAudit } from './iptables-audit.ts'
 import type { RuleBackend, WrittenRuleCounts } from './rule-backend.ts'
 
 export interface IptablesBackendOptions extends InstalledRulesReaderOptions {
@@ -42,16 +35,11 @@ const rulesPerChunk = 500
 // Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
 const maxSmallTransactionLength = 65_536
 
-// The approximate number of per-Service chains that one audit checks. It is lower for iptables-legacy, which copies the
-// whole table on every call.
-const chainsPerAudit = { nft: 32, legacy: 4 } as const
-
 /** Creates the backend. Its first `apply` reads the installed rules from the kernel. */
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
   // The rules in the kernel. They are unknown before the first sync, during a restore, and after a failed one.
   let installed: Ruleset | undefined
   let prefetchedRules: Promise<Ruleset> | undefined
-  let auditPosition = 0
   const reader = createInstalledRulesReader(options)
   // Cleared after the first successful sync.
   let onFirstListing = options.onFirstListing
@@ -61,59 +49,30 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
     started.catch(() => {})
     return started
   }
+  const install = async (ruleset: Ruleset, isFullSync: boolean): Promise<WrittenRuleCounts> => {
+    const before = await (prefetchedRules ?? loadInstalledRules(isFullSync))
+    prefetchedRules = undefined
+    // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
+    installed = undefined
+    // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
+    const writtenRuleCounts = await applySteps(planRestore(before, ruleset, { backend: options.variant }), options)
+    installed = ruleset
+    onFirstListing = undefined
+    return writtenRuleCounts
+  }
+  // Syncs and the audit's reads share a queue, so that each listing belongs to a known ruleset.
+  const { enqueue } = createCommandQueue()
+  const runAuditTurn = createIptablesAudit(options, (task) => enqueue(() => task(installed)))
   return {
     prefetchInstalledRules(isFullSync) {
       prefetchedRules = loadInstalledRules(isFullSync)
     },
-    async apply(built, _options, isFullSync) {
-      const before = await (prefetchedRules ?? loadInstalledRules(isFullSync))
-      prefetchedRules = undefined
-      // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
-      installed = undefined
-      // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
-      const writtenRuleCounts = await applySteps(
-        planRestore(before, built.ruleset, { backend: options.variant }),
-        options,
-      )
-      installed = built.ruleset
-      onFirstListing = undefined
-      return writtenRuleCounts
-    },
+    apply: (built, _options, isFullSync) => enqueue(() => install(built.ruleset, isFullSync)),
     async audit() {
-      const audited = installed
-      if (audited === undefined) return undefined
       if (await reader.hasNatBecomeReadable()) options.onNatReadable()
-      // `due` has the next few chains to check, and `next` is the position at which the following audit continues.
-      const { due, next } = auditTurn(audited, auditPosition, chainsPerAudit[options.variant])
-      auditPosition = next
-      for (const target of due) {
-        const listing = await options.iptables.listChain(target.table, target.chain.name)
-        // A sync ran in the meantime, so the listing may be from before or after it.
-        if (installed !== audited) return undefined
-        const difference =
-          listing === unprintableChain
-            ? await auditRuleByRule(target, options)
-            : auditChain(target, listing, options.family)
-        if (difference !== undefined) return `${target.table} ${target.chain.name}: ${difference}`
-      }
-      return undefined
+      return runAuditTurn()
     },
   }
-}
-
-/**
- * Audits a chain that iptables cannot list because another program added a rule with `nft`. Each expected rule is
- * looked up individually.
- */
-async function auditRuleByRule(
-  { table, chain }: Parameters<typeof auditChain>[0],
-  { iptables, family }: IptablesBackendOptions,
-): Promise<string | undefined> {
-  for (const rule of chain.rules) {
-    const text = printRestoreRule(rule, family)
-    if (!(await iptables.hasRule(table, chain.name, splitWords(text)))) return `a rule is missing: ${text}`
-  }
-  return undefined
 }
 
 /** Runs one iptables-restore transaction per step, in order, and returns the number of rules written per table. */

@@ -9,6 +9,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
+import { createCommandQueue } from './command-queue.ts'
 import {
   commandError,
   exitStatus,
@@ -214,31 +215,6 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
 export function isVariantInstalled(family: IpFamily, variant: IptablesVariant): boolean {
   const directories = (process.env['PATH'] ?? '').split(':')
   return directories.some((directory) => existsSync(join(directory, programName(family, variant))))
-}
-
-/** Runs commands one at a time, in the order of the calls. A failed command does not stop the later ones. */
-interface CommandQueue {
-  readonly enqueue: <T>(start: () => Promise<T>) => Promise<T>
-  /** Returns a promise for the end of the commands queued so far, or `undefined` if there are none. */
-  readonly pendingCommands: () => Promise<unknown> | undefined
-}
-
-function createCommandQueue(): CommandQueue {
-  // Resolves when the last queued command has finished. It is `undefined` while no command runs.
-  let queueTail: Promise<unknown> | undefined
-  const enqueue = <T>(start: () => Promise<T>): Promise<T> => {
-    // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
-    // command.
-    const next = queueTail === undefined ? start() : queueTail.then(start)
-    const end = next
-      .catch(() => undefined)
-      .then(() => {
-        if (queueTail === end) queueTail = undefined
-      })
-    queueTail = end
-    return next
-  }
-  return { enqueue, pendingCommands: () => queueTail }
 }
 
 function programName(family: IpFamily, variant: IptablesVariant | undefined): string {

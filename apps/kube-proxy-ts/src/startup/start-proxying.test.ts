@@ -32,7 +32,15 @@ function fakeKernel(family) {
     },
     ensureChain: async () => Object.assign(kernel, { hasCanary: true }),
     hasChain: async (_table, chain) => chain.endsWith('CANARY') && kernel.hasCanary,
-    listChain: async () => unprintableChain,
+    async listChain(table, chain) {
+      if (!chain.startsWith('KUBE-')) return unprintableChain
+      // A declaration flushes its chain, so the last transaction with one has the chain's rules.
+      const lines = kernel.written
+        .split(/^\*/m)
+        .findLast((text) => text.startsWith(table) && text.includes(`:${chain} `))
+        ?.split('\n')
+      return (lines ?? []).filter((line) => line.startsWith(`-A ${chain} `)).join('\n')
+    },
     hasRule: async () => kernel.hasRules,
   }
   return Object.assign(kernel, { usable: { kind: 'iptables', family, iptables, variant: 'nft' } })

@@ -68,3 +68,22 @@ it("accepts the kubelet's rule in a KUBE-FIREWALL that the proxy does not fill",
   const listing = '-N KUBE-FIREWALL\n-A KUBE-FIREWALL ! -s 127.0.0.0/8 -d 127.0.0.0/8 -j DROP\n'
   expect(auditChain({ table: 'filter', chain: { name: 'KUBE-FIREWALL', rules: [] } }, listing, 4)).toBeUndefined()
 })
+
+it.each([
+  ['KUBE-FIREWALL', 'an added rule', (rules) => [...rules, '-A KUBE-FIREWALL -j DROP'], undefined],
+  ['KUBE-FIREWALL', 'a flush', () => [], expect.stringContaining('a rule is missing')],
+  ['KUBE-POSTROUTING', 'another order', (rules) => rules.toReversed(), 'the rules are out of order'],
+  ['KUBE-SERVICES', 'another order', ([a, b, ...rest]) => [b, a, ...rest], undefined],
+  ['KUBE-SERVICES', 'another spelling', (rules) => rules.map((rule) => rule.replace('/32', '')), undefined],
+])('audits %s after %s', (name, _change, edit, expected) => {
+  const audited = auditTurn(ruleset, 0, 0).due.findLast(({ chain }) => chain.name === name)
+  expect(auditChain(audited, listing(edit(listed(audited))), 4)).toEqual(expected)
+})
+
+it('auditTurn returns the shared chains only in the first turn with 501 Services', () => {
+  const services = Array.from({ length: 501 }, (_, i) =>
+    service(`shop/s${i}`, { clusterIP: `10.97.${i >> 8}.${i & 255}` }),
+  )
+  const large = buildRuleset(snapshotOf(services), proxyOptions({ family: 4, nodeName: 'node-a' })).ruleset
+  expect([0, 1].map((start) => auditTurn(large, start, 1).due.length > 0)).toEqual([true, false])
+})

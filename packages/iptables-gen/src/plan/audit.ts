@@ -3,12 +3,12 @@
 // selects those chains and compares them; the daemon reads them from the kernel.
 
 import type { IpFamily } from '@kubewire/kube-model'
+import { chainNames, isDispatchChain } from '../proxy/chain-names.ts'
 import type { Chain } from '../ruleset/chain.ts'
 import { PartTable } from '../ruleset/part-table.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { parseSave } from '../text/parse-save.ts'
 import { printSaveRule } from '../text/print-rule.ts'
-import { isKubeletOnlyFirewall } from './diff-chain.ts'
 
 /** A chain to audit, with the rules that it should have. */
 export interface AuditedChain {
@@ -23,26 +23,37 @@ export interface AuditTurn {
   readonly next: number
 }
 
-/** With at most this many Services, the shared chains are checked in every turn. */
-const smallClusterServices = 500
-
 /**
  * Selects the chains for one turn of the audit: those of the next few Services. The chains that all Services share,
- * such as KUBE-SERVICES, are added when `startIndex` is 0, or in every turn in a small cluster.
+ * such as KUBE-SERVICES, are added when `startIndex` is 0, or in every turn with at most 500 Services.
  *
  * @param startIndex - the `next` of the previous turn, or 0 for the first
  * @param count - the approximate number of per-Service chains to return; a Service is never split
  */
 export function auditTurn(installed: Ruleset, startIndex: number, count: number): AuditTurn {
-  const due: AuditedChain[] = []
+  const { nat } = installed.tables
+  const isSmall = nat instanceof PartTable && nat.parts.length <= 500
+  return startIndex === 0 || isSmall
+    ? planAuditTurn(installed, startIndex, count)
+    : selectServiceChains(installed, startIndex, count)
+}
+
+/** Like `auditTurn`, but every turn starts with the shared chains and jumps, whatever the cluster's size. */
+export function planAuditTurn(installed: Ruleset, startIndex: number, count: number): AuditTurn {
   const { filter, nat } = installed.tables
   // Only a table that was generated from Services (a `PartTable`) can be audited. Each of its `parts` is one Service,
   // and its "static" chains are the shared ones.
+  if (!(nat instanceof PartTable) || !(filter instanceof PartTable)) return { due: [], next: 0 }
+  const shared: AuditedChain[] = []
+  for (const chain of filter.generateStaticChains().values()) shared.push({ table: 'filter', chain })
+  for (const chain of nat.generateStaticChains().values()) shared.push({ table: 'nat', chain })
+  const { due, next } = selectServiceChains(installed, startIndex, count)
+  return { due: [...shared, ...due], next }
+}
+
+function selectServiceChains({ tables: { filter, nat } }: Ruleset, startIndex: number, count: number): AuditTurn {
+  const due: AuditedChain[] = []
   if (!(nat instanceof PartTable) || !(filter instanceof PartTable)) return { due, next: 0 }
-  if (startIndex === 0 || nat.parts.length <= smallClusterServices) {
-    for (const chain of filter.generateStaticChains().values()) due.push({ table: 'filter', chain })
-    for (const chain of nat.generateStaticChains().values()) due.push({ table: 'nat', chain })
-  }
   let next = startIndex
   let remaining = count
   for (; next < nat.parts.length && remaining > 0; next++) {
@@ -57,8 +68,8 @@ export function auditTurn(installed: Ruleset, startIndex: number, count: number)
 }
 
 /**
- * Describes how a chain differs from what was installed, or returns `undefined` if it is intact. Built-in chains may
- * also contain the rules of other programs.
+ * Describes how a chain differs from what was installed, or returns `undefined` if it is intact. Built-in chains and
+ * KUBE-FIREWALL may also contain the rules of other programs.
  *
  * @param listing - the output of `iptables -S CHAIN`, or `undefined` if the chain does not exist
  */
@@ -69,31 +80,47 @@ export function auditChain(
 ): string | undefined {
   if (listing === undefined) return 'the chain is missing'
   const expectedRules = chain.rules.map((rule) => printSaveRule(rule, family))
-  const listedRules = readListing(listing, table, chain.name, family)
-  const missing = expectedRules.find((rule) => !listedRules.includes(rule))
+  const expected = new Set(expectedRules)
+  const lines = listing.split('\n').filter((line) => line.startsWith('-A '))
+  const prefix = `-A ${chain.name} `
+  // Parsing a large chain is slow, and is needed only if iptables spells a rule differently.
+  const isVerbatim = lines.every((line) => line.startsWith(prefix) && expected.has(line.slice(prefix.length)))
+  const listedRules = isVerbatim
+    ? lines.map((line) => line.slice(prefix.length))
+    : normalizeRules(lines, table, chain.name, family)
+  const listed = new Set(listedRules)
+  const missing = expectedRules.find((rule) => !listed.has(rule))
   if (missing !== undefined) return `a rule is missing: ${missing}`
-  // Other programs add rules to built-in chains, which are those with a policy. KUBE-FIREWALL is left to the kubelet if
-  // the proxy has no rules in it.
-  if (chain.policy !== undefined || isKubeletOnlyFirewall(chain)) return undefined
-  const unexpectedRule = listedRules.find((rule) => !expectedRules.includes(rule))
+  if (allowsForeignRules(chain)) return undefined
+  const unexpectedRule = listedRules.find((rule) => !expected.has(rule))
   if (unexpectedRule !== undefined) return `unexpected rule: ${unexpectedRule}`
   if (listedRules.length !== expectedRules.length) return 'a rule is duplicated'
-  // Incremental updates insert rules at the head of shared chains such as KUBE-SERVICES, so order is checked only in
-  // per-Service chains.
-  if (!perServiceChainPattern.test(chain.name)) return undefined
+  // Incremental updates insert rules at the head of chains such as KUBE-SERVICES.
+  if (isDispatchChain(table, chain.name)) return undefined
   return listedRules.every((rule, i) => rule === expectedRules[i]) ? undefined : 'the rules are out of order'
 }
 
-const perServiceChainPattern = /^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/
+/** Reports whether other programs may add rules: to a built-in chain, which has a policy, or to the kubelet's. */
+export function allowsForeignRules({ name, policy }: Chain): boolean {
+  return policy !== undefined || name === chainNames.firewall
+}
 
-/** Returns the rules of an `iptables -S` listing as `printSaveRule` prints them, so that they compare as text. */
-function readListing(
-  listing: string,
+/** Returns the lines of each named chain that exists in the iptables-save output of one table, for `auditChain`. */
+export function extractChainListings(saved: string, names: readonly string[]): ReadonlyMap<string, string> {
+  const wanted = new Set(names)
+  const listings = new Map<string, string>()
+  for (const [line, name = ''] of saved.matchAll(/^(?::|-A )(\S+).*/gm))
+    if (wanted.has(name)) listings.set(name, `${listings.get(name) ?? ''}${line}\n`)
+  return listings
+}
+
+/** Returns the rules of `-A` lines as `printSaveRule` prints them, so that they compare as text. */
+function normalizeRules(
+  rules: readonly string[],
   table: AuditedChain['table'],
   chain: string,
   family: IpFamily,
 ): readonly string[] {
-  const rules = listing.split('\n').filter((line) => line.startsWith('-A '))
   // The parser reads iptables-save text, so wrap the rules in that format, where `:NAME - [0:0]` declares a chain.
   // Declare the jump targets, because the parser treats an undeclared target as an extension and not as a chain.
   const targets = rules.flatMap((rule) => / -[jg] (KUBE-\S+)/.exec(rule)?.[1] ?? [])

@@ -43,7 +43,7 @@ function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Table
 
 // Reports whether the chain is KUBE-FIREWALL with no rules from the proxy. It must exist, but must not be flushed,
 // because the kubelet also writes to it.
-export function isKubeletOnlyFirewall(chain: Chain): boolean {
+function isKubeletOnlyFirewall(chain: Chain): boolean {
   return chain.name === 'KUBE-FIREWALL' && chain.rules.length === 0
 }
 
