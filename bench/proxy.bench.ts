@@ -4,6 +4,7 @@
 // kube-proxy out, which does not come to an end with 10,000x5. Read the ratios.
 // `pnpm bench:proxy conntrack [flows]` compares the deletion of stale UDP conntrack entries.
 // `pnpm bench:proxy flat` compares the first packet of a flow, and the removal of one of 3,000 endpoints.
+// `pnpm bench:proxy repair` measures idle CPU, and the time to repair a foreign change to the iptables rules.
 
 import { execFileSync } from 'node:child_process'
 import { bundleDaemon } from '../test/harness/daemon.ts'
@@ -11,6 +12,7 @@ import { measureManyEndpoints, measureManyFlows } from './proxy/conntrack.ts'
 import { type KernelBackend, type KernelCosts, measureKernel } from './proxy/kernel.ts'
 import { compareLargeServices } from './proxy/large-service.ts'
 import type { LibraryCosts } from './proxy/library.ts'
+import { measureRepairs } from './proxy/repair.ts'
 
 // Those of the daemon: of the image, and what it sets itself.
 const flags = ['--max-semi-space-size=4', '--interrupt-budget=1000000']
@@ -24,6 +26,7 @@ const sizes = words.flatMap((word) => {
 
 if (words[0] === 'conntrack') await compareConntrack(Number(words[1] ?? 100_000))
 else if (words[0] === 'flat') await compareLargeServices()
+else if (words[0] === 'repair') await measureRepairs()
 else if (words.includes('kernel')) await compareKernels(sizes.length > 0 ? sizes : [[1000, 3] as const])
 else
   await compareLibraries(

@@ -23,12 +23,15 @@ export interface ProxyScene {
   close(): Promise<void>
 }
 
+/** @param setUpScript - shell commands that run in the namespace before the proxy starts */
 export async function startProxyScene(
   program: ProxyProgram,
   flags: readonly string[],
   objects: readonly object[],
+  setUpScript = '',
 ): Promise<ProxyScene> {
   const netns = await createNetns('bench')
+  await netns.mustRun('sh', ['-ec', setUpScript])
   const cluster = await createMiniCluster(netns)
   const put = (...more: readonly object[]): Promise<void> => cluster.put(more as readonly Manifest[])
   await put(node('edge-1', ['192.0.2.11']), ...objects)
