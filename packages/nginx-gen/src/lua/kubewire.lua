@@ -27,6 +27,7 @@ local gateway_action = require("kubewire.gateway_action")
 local hops = require("kubewire.hops")
 local late_http2 = require("kubewire.late_http2")
 local metrics = require("kubewire.metrics")
+local ngx_re = require("ngx.re")
 local redirect = require("kubewire.redirect")
 local request_headers = require("kubewire.request_headers")
 local requests = require("kubewire.requests")
@@ -65,11 +66,19 @@ local function forget_deleted()
   swept_backends_version, swept_routes_version = backends_version, routes_version
 end
 
+-- A repeated group takes some tens of bytes of PCRE's JIT stack for each character, so the default of 32 KiB is too
+-- small for a long path or cookie. Only the pages that a match touches use memory.
+local jit_stack_bytes = 8 * 1024 * 1024
+
 -- init_worker: seeds the random number generator, activates this configuration's routing table, and starts the timers
 -- and metrics. `max_batch_size` is how many requests a second the metrics record; 0 turns them off.
 function _M.init_worker(max_batch_size)
   -- The process ID, scaled by a prime, gives workers that start together different seeds.
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
+  local is_set, err = pcall(ngx_re.opt, "jit_stack_size", jit_stack_bytes)
+  if not is_set then
+    ngx.log(ngx.WARN, "failed to enlarge PCRE's JIT stack, so regexes keep the default: ", err)
+  end
   route_tables.activate()
   if ngx.worker.id() == 0 then
     -- One worker does this for all: it schedules the removal of earlier routing tables, and counts the start or reload.

@@ -14,7 +14,9 @@ import type {
   UrlRewrite,
 } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../../language/encoding/escape-path.ts'
+import { proxy } from '../../read/annotations/proxy.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
+import { featureOf } from '../../read/model/annotation.ts'
 import { buildCorsHeaders, type EchoedRequestHeader, originsRegex } from '../../read/model/cors-policy.ts'
 import { gatewayBackendName } from '../../read/model/gateway-keys.ts'
 import { anchorRegex } from '../../read/model/gateway-values.ts'
@@ -63,6 +65,7 @@ export function buildActionEntry(
     ),
     requestTimeout: toTimeoutSeconds(rule.requestTimeoutMs),
     backendTimeout: toTimeoutSeconds(rule.backendTimeoutMs),
+    idleTimeout: hasTimeout ? featureOf(features, proxy).readTimeout : undefined,
     // A rule with a timeout but no `retry` still fails over to two more endpoints, but not after a timeout.
     retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
     endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,

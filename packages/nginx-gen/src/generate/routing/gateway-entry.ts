@@ -92,6 +92,8 @@ export interface ActionEntry {
   /** Both timeouts are in seconds. */
   readonly requestTimeout?: number | undefined
   readonly backendTimeout?: number | undefined
+  /** `proxy-read-timeout` in seconds. For an upgrade, it replaces a shorter timeout of the rule. */
+  readonly idleTimeout?: number | undefined
   readonly retries?: number | undefined
   /** Whether an attempt that times out after connecting is final, rather than retried. */
   readonly endsOnTimeout?: boolean | undefined

@@ -8,7 +8,7 @@
 -- - `timeouts`: the connect, send and read timeouts in seconds, if they differ from those in nginx.conf
 -- - `action`: the filters and timeouts of the Gateway API rule, if there is one
 -- - `retries`: the retries that are left. If nil, nginx enforces proxy_next_upstream_tries itself.
--- - `deadline`, `timed_out`: set here for gateway_action.lua, which aborts the response or answers 504
+-- - `deadline`, `timed_out`, `awaits_upgrade`: set here for gateway_action.lua, which ends a late response
 
 local affinity = require("kubewire.affinity")
 local backends = require("kubewire.backends")
@@ -63,6 +63,13 @@ local function pick(backend, failed)
   return new_peer
 end
 
+-- Reports whether the request asks to leave HTTP, as for a WebSocket. Some clients offer h2c (RFC 7540, 3.2) or TLS
+-- (RFC 2817) with every ordinary request.
+local function asks_for_upgrade()
+  local protocol = (ngx.var.http_upgrade or ""):lower()
+  return protocol ~= "" and not protocol:find("^h2") and not protocol:find("^tls/")
+end
+
 -- Applies the timeouts of a Gateway API rule to an attempt: `backendTimeout` limits each attempt, and `requestTimeout`
 -- the whole request. Returns false if the request has no time left.
 local function apply_rule_timeouts(ctx, has_another_try)
@@ -85,7 +92,11 @@ local function apply_rule_timeouts(ctx, has_another_try)
   if has_another_try and action.requestTimeout then
     connect_seconds = math.max(seconds / 3, 0.005)
   end
-  ngx_balancer.set_timeouts(math.min(connect_seconds, 5), seconds, seconds)
+  -- nginx keeps these timeouts for an upgraded connection, and they cannot be changed after this phase. Nil leaves the
+  -- location's own in place.
+  ctx.kubewire_awaits_upgrade = seconds < (action.idleTimeout or 0) and asks_for_upgrade()
+  local idle_seconds = not ctx.kubewire_awaits_upgrade and seconds or nil
+  ngx_balancer.set_timeouts(math.min(connect_seconds, 5), idle_seconds, idle_seconds)
   return true
 end
 

@@ -8,6 +8,7 @@
 -- - `action`, `origin`: the action, and the request's Origin header if there is a CORS filter
 -- - `backend`, `last_peer`, `retries`: read by balancer.lua, which picks the endpoint for each attempt
 -- - `deadline`, `timed_out`: set by balancer.lua, to the time at which the request times out, and to whether it has
+-- - `awaits_upgrade`: set by balancer.lua if nginx waits for the response beyond the deadline
 -- - `cookies`: the Set-Cookie headers of the authentication service, from gateway_auth.lua
 
 local auth = require("kubewire.gateway_auth")
@@ -214,6 +215,13 @@ end
 function _M.change_response()
   local ctx = ngx.ctx
   local action = ctx.kubewire_action or none
+  if ctx.kubewire_awaits_upgrade then
+    if ngx.status == ngx.HTTP_SWITCHING_PROTOCOLS then
+      ctx.kubewire_deadline = nil
+    elseif ngx.now() > ctx.kubewire_deadline then
+      ctx.kubewire_timed_out = true
+    end
+  end
   -- A failure in the balancer phase always gives 500, so turn a timeout into 504 here.
   if ctx.kubewire_timed_out then
     ngx.status = ngx.HTTP_GATEWAY_TIMEOUT
@@ -239,7 +247,7 @@ function _M.change_response()
 end
 
 -- body_filter phase: aborts a response at its deadline, because nginx's own timeouts apply only between reads. Also
--- drops the body of a 500 that `change_response` has turned into a 504.
+-- drops the body of a response that `change_response` has turned into a 504.
 function _M.watch_body()
   local ctx = ngx.ctx
   if ctx.kubewire_timed_out then
