@@ -30,6 +30,7 @@ export {
 export { addedEntries, allDynamicData } from './control/sync/pending.ts'
 export type { AcceptedChanges, ReloadRequest, SyncEffects, SyncReport } from './control/sync/sync-port.ts'
 export { Synchronizer } from './control/sync/synchronizer.ts'
+export { withoutProtocolPools } from './generate/nginx-conf/connection-pools.ts'
 export { namesUnderWildcardAliases } from './generate/routing/alias-certificates.ts'
 export type { ReloadCause } from './generate/shared-memory/reload-causes.ts'
 export { readHostClaimants, translateCluster } from './generate/translate-cluster.ts'

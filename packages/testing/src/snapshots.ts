@@ -11,6 +11,7 @@ import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
 import { type IpFamily, keyOf } from '@kubewire/kube-model'
 import { appliedObjects, assumedPods } from '@kubewire/kube-model/infer'
 import { type Model, printConfig, renderConfig } from '@kubewire/nginx-gen'
+import { withoutProtocolPools } from '@kubewire/nginx-gen/internal'
 
 /** Returns the node's rules in the format of iptables-restore. */
 export function printRules(input: Input, node: string, family: IpFamily): string {
@@ -48,7 +49,7 @@ export function printServerBlocks(model: Model, host: string | undefined): strin
   const servers = renderConfig(model)
     .flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
     .filter((node) => serverNameWords(node).some((name) => selectedHosts.includes(name)))
-  return printConfig(servers)
+  return withoutProtocolPools(printConfig(servers))
 }
 
 /** Returns the words of a `server` block's `server_name` directives. Any other node has none. */

@@ -32,7 +32,7 @@ export function explainDirectiveDifference(
   runningResult?: ConfigSimulationResult,
 ): SampleResult {
   const witness = { ...sample, ...values }
-  if (runningResult && isImprovement(name, runningResult, context))
+  if (runningResult && (isImprovement(name, runningResult, context) || isCorrection({ name, ...values })))
     return { verdict: 'different', cause: `${name} is corrected`, intended: improvementsLink, witness }
   // Guess the ConfigMap key from the directive's name: `ssl_ciphers` gives `ssl-ciphers`.
   const candidateKeys = ['', 'use-', 'enable-'].map((prefix) => prefix + name.replaceAll('_', '-'))
@@ -67,4 +67,11 @@ function isImprovement(
   )
   // The values of a repeated directive are joined with `; `.
   return isGlobalHeader && runningResult.collectDirectives().get(directiveName)?.includes('; ') === true
+}
+
+/** Reports whether the two values are those before and after the fix of a bug in ingress-nginx's template. */
+function isCorrection({ name, kubewire }: DirectiveDifference): boolean {
+  if (/^grpc_set_header (?:(?:proxy-)?connection|keep-alive|transfer-encoding|upgrade)$/.test(name))
+    return kubewire === '""'
+  return false
 }

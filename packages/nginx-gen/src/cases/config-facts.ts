@@ -1,6 +1,7 @@
 // Checks a rendered nginx.conf against the `config` assertions of a test scenario: required and forbidden lines, the
 // contents of blocks, the order of servers, and the size. Used by run-ingress-case.ts.
 
+import { withoutProtocolPools } from '../generate/nginx-conf/connection-pools.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { type PlainNode, plainLine, plainTree } from '../language/syntax/plain.ts'
 import type { ConfigSpec } from './ingress-case.ts'
@@ -96,7 +97,9 @@ function resultOf(assertion: string, failure: string | undefined): CheckedFact {
 /** Reports whether `line` equals `expected`, or matches it if `expected` is written as `/regex/` or `/regex/i`. */
 function matchesLine(expected: string, line: string): boolean {
   const pattern = /^\/(.*)\/(i?)$/s.exec(expected)
-  return pattern === null ? expected === line : new RegExp(pattern[1] ?? '', pattern[2]).test(line)
+  return [line, withoutProtocolPools(line)].some((text) =>
+    pattern === null ? expected === text : new RegExp(pattern[1] ?? '', pattern[2]).test(text),
+  )
 }
 
 /** Returns a directive and everything nested in it, one line of text each. */

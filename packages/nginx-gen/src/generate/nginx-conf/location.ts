@@ -34,15 +34,15 @@ import {
   type PlacedOutput,
 } from '../../read/model/placed-output.ts'
 import type { Server } from '../../read/model/server.ts'
+import { withConnectionPool } from './connection-pools.ts'
 import { withoutInherited } from './inherit.ts'
 import { settingsKeyOf } from './location-settings-key.ts'
 import { type RenderedSettings, type RenderModel, renderDefaultBodyLimit } from './render-model.ts'
-import { type RequestHeader, renderHeaders, withHeaders } from './request-headers.ts'
+import { type RequestHeader, renderHeaders, withHeaders, withoutConnectionHeaders } from './request-headers.ts'
 import { type RouteVariable, withRouteVariables } from './route-directives.ts'
 import { renderSessionRecord } from './sessions.ts'
 import { overridesHsts, renderVariablesIfRead, resolveSnippetConflicts } from './snippet-context.ts'
 import { renderStaticRedirect, renderStaticUnavailable, upstreamArgument } from './static-balancing.ts'
-import { withTlsConnectionPool } from './tls-pools.ts'
 
 /** A `location` block, with the directives that it needs in the enclosing `server` and `http` blocks. */
 export interface RenderedLocation {
@@ -118,9 +118,8 @@ function renderSettingsUncached(location: Location, server: Server, render: Rend
     ...renderSessionRecord(context),
     ...renderFamilies(location.features, context, render.model.options.extraFamilies),
   ]
-  // `resolveSnippetConflicts` drops generated directives that a snippet sets again. `withTlsConnectionPool` gives a
-  // location with backend TLS settings a separate connection pool.
-  const { body, http } = withTlsConnectionPool(
+  // `resolveSnippetConflicts` drops generated directives that a snippet sets again.
+  const { body, http } = withConnectionPool(
     resolveSnippetConflicts(renderSections(outputs, context, render)),
     context,
     render,
@@ -245,7 +244,9 @@ function renderSections(outputs: readonly PlacedOutput[], context: RenderContext
     if (output.kind === 'location') bySection.get(output.slot)?.push(...output.nodes)
     else if (output.kind === 'request-header') headers.push(output)
   }
-  bySection.get('proxy')?.push(...renderHeaders(withHeaders(render.requestHeaders, headers), context.setHeader))
+  const allHeaders = withHeaders(render.requestHeaders, headers)
+  const sentHeaders = context.setHeader === 'grpc_set_header' ? withoutConnectionHeaders(allHeaders) : allHeaders
+  bySection.get('proxy')?.push(...renderHeaders(sentHeaders, context.setHeader))
   const snippet = render.model.settings['location-snippet']
   if (snippet !== '') bySection.get('snippet')?.push(renderUserSnippet(snippet))
   // Without Lua, the HTTPS redirect and the 503 go in the `return` section, before the rewrite, because nginx skips

@@ -15,10 +15,11 @@ import type { Model } from '../../read/model/model.ts'
 import type { HostRedirect } from '../../read/model/placed-output.ts'
 import type { RouteData } from '../../read/model/route-data.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
+import { findSchemeUse, isSameSchemeUse, type SchemeUse } from './backend-schemes.ts'
 import { type InheritedDirectives, indexInheritedDirectives } from './inherit.ts'
 import type { ConfigPaths } from './paths.ts'
 import { hasSameGlobalInputs, unchangedServers } from './render-cache.ts'
-import { commonRequestHeaders, type RequestHeader, renderHeaders } from './request-headers.ts'
+import { commonRequestHeaders, type RequestHeader, renderHeaders, withoutConnectionHeaders } from './request-headers.ts'
 import type { LastLocationCache } from './route-directives.ts'
 
 /** The model, with the derived values and caches that all servers and locations share. */
@@ -33,6 +34,7 @@ export interface RenderModel {
    * Whether the directives of a location without annotations are written once in `http`, instead of in every location.
    */
   readonly hoistsDefaultsToHttp: boolean
+  readonly schemeUse: SchemeUse
   /**
    * How much of the configuration is moved into Lua. `buildRenderModel` sets `without-lua` or `server-blocks`, in which
    * each host has a server block. Code that renders locations for the Lua router overrides the field.
@@ -88,16 +90,23 @@ export function buildRenderModel(
   hoistsDefaultsToHttp: boolean,
 ): RenderModel {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend]))
-  if (previous?.hoistsDefaultsToHttp === hoistsDefaultsToHttp && hasSameGlobalInputs(previous, model, paths))
+  const schemeUse = findSchemeUse(model, backends, hoistsDefaultsToHttp)
+  if (
+    previous?.hoistsDefaultsToHttp === hoistsDefaultsToHttp &&
+    isSameSchemeUse(previous.schemeUse, schemeUse) &&
+    hasSameGlobalInputs(previous, model, paths)
+  )
     return { ...previous, model, paths, backends, ...reusableCaches(previous, model, backends) }
   const requestHeaders = commonRequestHeaders(model)
+  // If no location uses these, they stay as they are in users' snapshots of nginx.conf.
+  const grpcHeaders = schemeUse.inheritsGrpcHeaders ? withoutConnectionHeaders(requestHeaders) : requestHeaders
   const filePath = (name: string): string => `${paths.filesDir}/${name}`
   // Even without `hoistsDefaultsToHttp`, two defaults are written in the `http` block.
   const httpDefaults = hoistsDefaultsToHttp
     ? [
         ...renderDefaultDirectives(model, paths, filePath),
         ...renderHeaders(requestHeaders, 'proxy_set_header'),
-        ...renderHeaders(requestHeaders, 'grpc_set_header'),
+        ...renderHeaders(grpcHeaders, 'grpc_set_header'),
       ]
     : [
         directive('client_body_buffer_size', literal(model.settings['client-body-buffer-size'])),
@@ -107,6 +116,7 @@ export function buildRenderModel(
     configForm: chooseConfigForm(model.options, 'static'),
     hoistsDefaultsToHttp,
     backends,
+    schemeUse,
     model,
     paths,
     filePath,

@@ -54,6 +54,20 @@ export function withHeaders(
   return [...kept, ...added]
 }
 
+/**
+ * Clears the connection-specific headers, which make an HTTP/2 request malformed (RFC 9113, 8.2.2). Of those that the
+ * client sent, nginx's gRPC module forwards only `Proxy-Connection`.
+ */
+export function withoutConnectionHeaders(headers: readonly RequestHeader[]): readonly RequestHeader[] {
+  const names = headers
+    .map(({ name }) => name)
+    .filter((name) => /^(?:connection|keep-alive|transfer-encoding|upgrade)$/i.test(name))
+  return withHeaders(
+    headers,
+    [...names, 'Proxy-Connection'].map((name) => ({ name, value: literal('') })),
+  )
+}
+
 /** Renders one `proxy_set_header` or `grpc_set_header` directive for each header. */
 export function renderHeaders(
   headers: readonly RequestHeader[],

@@ -17,6 +17,7 @@ import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { renderLocationSettings } from '../nginx-conf/location.ts'
 import { emptyCatchAllServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
 import { type TargetTransport, withHeaderBuffer, withTransport } from './gateway-transport.ts'
+import { isUpstreamWithPrefix } from './gateway-upstream.ts'
 import { managedHeaderVariable } from './header-variables.ts'
 import type { SettingsClass } from './settings-class.ts'
 import { type SettingsSplitter, type SplitLocation, splitLocation } from './split.ts'
@@ -106,11 +107,7 @@ function createTransportAdder(
  * with `gateway_`.
  */
 export function isGatewaySettingsClass({ http }: SettingsClass): boolean {
-  return http.some((node) => {
-    if (node.kind !== 'block' || node.name !== 'upstream') return false
-    const [name] = node.args
-    return name?.kind === 'word' && name.text.startsWith('gateway_')
-  })
+  return http.some((node) => isUpstreamWithPrefix(node, 'gateway_'))
 }
 
 /** Sets the backend protocol to `GRPC`, because nginx's gRPC module is the one that speaks HTTP/2 to a backend. */

@@ -18,7 +18,12 @@ import { renderFilterAuthMethod } from '../nginx-conf/sessions.ts'
 import { type AuthTransport, renderAuthSubrequest } from './gateway-auth.ts'
 import { renderMirrors } from './gateway-mirrors.ts'
 import { directivesSetBySnippet, mentionsBufferSizes, snippetControlsAccess } from './gateway-snippets.ts'
-import { type RouteUpstreamTls, renderBackendTls, renderUpstreamPool } from './gateway-upstream.ts'
+import {
+  isUpstreamWithPrefix,
+  type RouteUpstreamTls,
+  renderBackendTls,
+  renderUpstreamPool,
+} from './gateway-upstream.ts'
 import { hasClientAddress, managedHeaderVariable } from './header-variables.ts'
 
 /** The properties of a rule's target that need directives in nginx.conf, and therefore select its settings class. */
@@ -66,13 +71,15 @@ export function withTransport(
   if (hasAction) body.push(...renderHeaderVariables(render))
   if (transport.auth !== undefined) body.push(...renderFilterAuthMethod(render.model))
   body.push(...mirrors.body, ...withoutDirectives(fromAnnotations.body, overriddenNames), ...overriding)
+  // `pass` replaces the pool that an Ingress would use.
+  const http = fromAnnotations.http.filter((node) => !isUpstreamWithPrefix(node, 'upstream_balancer_'))
   return {
     hostRedirects: [],
     data: fromAnnotations.data,
     // Omits directives that the ConfigMap's `location-snippet` sets too, because nginx rejects duplicates.
     body: withoutDirectives(body, directivesSetBySnippet(settings)),
     server: [...fromAnnotations.server, ...mirrors.server, ...auth.server],
-    http: [...fromAnnotations.http, ...mirrors.http, ...auth.http, ...pass.http],
+    http: [...http, ...mirrors.http, ...auth.http, ...pass.http],
   }
 }
 

@@ -60,3 +60,9 @@ export function renderBackendTls(
       : ['certificate', 'certificate_key'].map((name) => ssl(name, literal(filePath(pairFile))))),
   ]
 }
+
+export function isUpstreamWithPrefix(node: ConfigNode, prefix: string): boolean {
+  if (node.kind !== 'block' || node.name !== 'upstream') return false
+  const [name] = node.args
+  return name?.kind === 'word' && name.text.startsWith(prefix)
+}

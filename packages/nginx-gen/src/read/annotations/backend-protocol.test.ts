@@ -7,24 +7,28 @@ describe('the request to the backend', () => {
     [
       'backend-protocol: HTTPS proxies with https',
       { 'backend-protocol': 'HTTPS' },
-      'proxy_pass https://upstream_balancer',
+      'proxy_pass https://upstream_balancer_https',
     ],
     [
       'backend-protocol accepts the lower-case value grpc',
       { 'backend-protocol': 'grpc' },
-      'grpc_pass grpc://upstream_balancer',
+      'grpc_pass grpc://upstream_balancer_grpc',
     ],
     [
       'backend-protocol: AUTO_HTTP uses the scheme of the request',
       { 'backend-protocol': 'AUTO_HTTP' },
-      'proxy_pass $scheme://upstream_balancer',
+      'proxy_pass $scheme://upstream_balancer_$scheme',
     ],
     [
       'an unknown backend-protocol falls back to HTTP',
       { 'backend-protocol': 'SPDY' },
       'proxy_pass http://upstream_balancer',
     ],
-    ['backend-protocol: FCGI renders fastcgi_pass', { 'backend-protocol': 'FCGI' }, 'fastcgi_pass upstream_balancer'],
+    [
+      'backend-protocol: FCGI renders fastcgi_pass',
+      { 'backend-protocol': 'FCGI' },
+      'fastcgi_pass upstream_balancer_fastcgi',
+    ],
     [
       'upstream-vhost sets the Host header',
       { 'upstream-vhost': 'inside.example' },

@@ -97,7 +97,7 @@ export const backendProtocolFamily: BuiltInFamily<UpstreamSettings> = {
     }
   },
   render: (value, { location, options }) => {
-    // With Lua, all locations share one upstream, whose balancer picks the endpoint. Otherwise each backend has one.
+    // This is the upstream for plain HTTP. generate/nginx-conf/connection-pools.ts replaces it for other protocols.
     const upstream = hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'
     // A location is printed in named sections. `pass` is the one for the directives that hand the request over.
     const placed: PlacedOutput[] = [at('pass', ...renderPass(value, location.route.backend, upstream))]

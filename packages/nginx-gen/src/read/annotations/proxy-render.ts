@@ -79,7 +79,7 @@ export function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
  * Renders `proxy_redirect`. nginx derives the value `default` from the preceding `proxy_pass`, and allows it only if
  * that directive has no variables. For a `proxy_pass` with a variable, the equivalent of `default` is written out.
  *
- * @param hasConstantPass - true with Lua, where the upstream is always `upstream_balancer`. Without Lua, it is
+ * @param hasConstantPass - true with Lua, where the upstream has a fixed name. Without Lua, it is
  * `$proxy_upstream_name`.
  */
 export function renderProxyRedirect(

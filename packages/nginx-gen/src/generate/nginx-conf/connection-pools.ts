@@ -1,9 +1,9 @@
-// Gives each set of backend TLS settings its own `upstream`, and thus its own connection pool. Called by location.ts.
+// Gives each backend protocol and each set of backend TLS settings its own `upstream`, and thus its own connection pool.
 //
 // nginx reuses an idle upstream connection by address alone. With a shared pool, one Ingress could get a connection
-// that was opened with another's client certificate and verification settings.
+// that speaks another protocol, or that was opened with another's client certificate and verification settings.
 //
-// With Lua, locations normally share the upstream `upstream_balancer`, in which Lua picks the endpoint. Without Lua,
+// With Lua, plain HTTP locations share the upstream `upstream_balancer`, in which Lua picks the endpoint. Without Lua,
 // each backend has its own upstream, and `$proxy_upstream_name` contains its name.
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -15,6 +15,8 @@ import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { hasLua } from '../../read/flags/form.ts'
 import type { RenderContext } from '../../read/model/annotation.ts'
+import type { Location } from '../../read/model/location.ts'
+import { backendSchemesOf, backendWithCanaries } from './backend-schemes.ts'
 import type { RenderModel } from './render-model.ts'
 import { renderBackendUpstream, renderKeepalive, renderNoKeepalive } from './upstreams.ts'
 
@@ -24,20 +26,61 @@ export interface PooledLocation {
   readonly http: readonly ConfigNode[]
 }
 
-/**
- * Rewrites the `proxy_pass` or `grpc_pass` of a location with backend TLS settings to use a separate pool. Other
- * locations are returned unchanged.
- */
-export function withTlsConnectionPool(
+/** Points a location's `*_pass` directive to the pool for its protocol and backend TLS settings. */
+export function withConnectionPool(
   body: readonly ConfigNode[],
   { location, server }: RenderContext,
   render: RenderModel,
 ): PooledLocation {
   const tlsPass = findTlsPass(body, server, render)
-  if (tlsPass === undefined) return { body, http: [] }
+  if (tlsPass === undefined) return withProtocolPool(body, location, render)
   return hasLua(render.model.options)
     ? withLuaPool(body, tlsPass, render)
     : withStaticUpstreams(body, tlsPass, location.route.backend, render)
+}
+
+/**
+ * Replaces the pool of each protocol with `upstream_balancer` in the `*_pass` directives of printed text. Stored
+ * snapshots and scenario files have that name, and the directive already shows the protocol.
+ */
+export function withoutProtocolPools(text: string): string {
+  return text.replaceAll(/(_pass \S*upstream_balancer)_(?:https|grpcs?|fastcgi|\$scheme)\b/g, '$1')
+}
+
+/**
+ * With Lua, any two backends can come to share an address without a reload, so each protocol has a pool. Without Lua,
+ * only a backend with several protocols needs more than its own. The default TLS server name need not be kept, because
+ * nginx neither sends nor verifies it without TLS settings.
+ */
+function withProtocolPool(body: readonly ConfigNode[], location: Location, render: RenderModel): PooledLocation {
+  const { model, backends, schemeUse } = render
+  const schemes = backendSchemesOf(location)
+  const scheme = schemes.length > 1 ? '$scheme' : schemes[0]
+  if (scheme === 'http') return { body, http: [] }
+  const keepalive = renderKeepalive(model)
+  const passingTo = (upstream: string): readonly ConfigNode[] => {
+    const target = scheme === 'fastcgi' ? upstream : `${scheme}://${upstream}`
+    return body.map((node) => (isPass(node) ? directive(node.name, target) : node))
+  }
+  if (hasLua(model.options))
+    return {
+      body: passingTo(`upstream_balancer_${scheme}`),
+      http: schemes.map((one) =>
+        block('upstream', [`upstream_balancer_${one}`], [...renderLuaBalancer(), ...keepalive]),
+      ),
+    }
+  const reachable = backendWithCanaries(location.route.backend, backends)
+  if (!reachable.some(({ name }) => schemeUse.mixedBackends.has(name))) return { body, http: [] }
+  return {
+    body: passingTo(`${scheme}~$proxy_upstream_name`),
+    http: schemes.flatMap((one) =>
+      reachable.map((backend) => renderBackendUpstream({ ...backend, name: `${one}~${backend.name}` }, keepalive)),
+    ),
+  }
+}
+
+function isPass(node: ConfigNode): node is Directive {
+  return node.kind === 'directive' && /^(?:proxy|grpc|fastcgi)_pass$/.test(node.name)
 }
 
 /** A `proxy_pass` or `grpc_pass` directive that may use TLS, with the TLS settings that apply to it. */
@@ -58,9 +101,7 @@ function findTlsPass(
   server: RenderContext['server'],
   render: RenderModel,
 ): TlsPass | undefined {
-  const pass = body.find(
-    (node): node is Directive => node.kind === 'directive' && /^(?:proxy|grpc)_pass$/.test(node.name),
-  )
+  const pass = body.find(isPass)
   const target = pass?.args[0]
   // The scheme is `undefined` if the backend cannot be reached over TLS. `$scheme` follows the client's scheme.
   const scheme = target?.kind === 'word' ? /^(https|grpcs|\$scheme):/.exec(target.text)?.[1] : undefined
@@ -97,15 +138,14 @@ function withStaticUpstreams(
 ): PooledLocation {
   const { prefix, hasVariable } = tlsPass
   const withoutReuse = renderWithoutReuse(model.options, hasVariable)
-  const names = [backendName, ...(backends.get(backendName)?.alternatives ?? [])]
   return {
     body: withUpstream(body, tlsPass, 'tls~$proxy_upstream_name', [
       directive(`${prefix}_name`, '$proxy_upstream_name'),
       directive(`${prefix}_session_reuse`, 'off'),
     ]),
-    http: names
-      .flatMap((name) => backends.get(name) ?? [])
-      .map((backend) => renderBackendUpstream({ ...backend, name: `tls~${backend.name}` }, withoutReuse)),
+    http: backendWithCanaries(backendName, backends).map((backend) =>
+      renderBackendUpstream({ ...backend, name: `tls~${backend.name}` }, withoutReuse),
+    ),
   }
 }
 
