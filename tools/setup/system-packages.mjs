@@ -38,6 +38,7 @@ export const testPackages = new Map([
   ['libcap2-bin', "setcap, for the test of the images' launcher"],
   ['sudo', "a test follows the demo's advice, as a user who exists only in that test"],
   ['wrk', 'load during reloads'],
+  ['gunicorn', 'a backend that is not written for Node'],
   ['chromium', 'tests of the page of kubewire ui'],
   ['patchelf', 'the nginx of Debian testing runs with its own libraries'],
   ['lua-check', 'lint of Lua files'],

@@ -46,6 +46,7 @@ export const onNewerNginx = [
   'tls',
   'daemon',
   'lua-access',
+  'transparency',
 ].map((name) => `test/ingress/${name}.kernel.ts`)
 
 /**

@@ -86,6 +86,11 @@ const watchedKinds = {
   udproutes: 'UDPRoute',
 }
 
+const gatewayFlags = [
+  ...['--enable-gateway-api', '--shared-gateways=ingress/edge,victim/shared,tenant/shared'],
+  ...['--gateway-service-type=ClusterIP', '--gateway-endpoints-service=ingress/controller'],
+]
+
 export type Lab = Awaited<ReturnType<typeof startLab>>
 
 /** Starts it. `shop.victim.test` is an Ingress, and `menu.victim.test` a route of the shared Gateway. */
@@ -127,6 +132,7 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
     route('victim', 'menu'),
   )
   configure({})
+  const hasGateways = !flags.includes('--dynamic=false')
   const start = (file = controllerFile, isKnown = (_flag: string) => true, more: readonly string[] = []) =>
     startProgram({
       program: process.execPath,
@@ -135,8 +141,7 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
         ...ingressArgs(api.url, runDir),
         `--configmap=ingress/${settings.name}`,
         ...['--nginx-user=root', '--enable-metrics'],
-        ...['--enable-gateway-api', '--shared-gateways=ingress/edge,victim/shared,tenant/shared'],
-        ...['--gateway-service-type=ClusterIP', '--gateway-endpoints-service=ingress/controller'],
+        ...(hasGateways ? gatewayFlags : []),
         ...['--publish-status-address=192.0.2.9', '--tcp-services-configmap=ingress/tcp'],
         ...['--udp-services-configmap=ingress/udp', ...flags, ...more],
       ].filter(isKnown),
@@ -195,7 +200,8 @@ export async function startLab(controllerFile: string, flags: readonly string[] 
       rmSync(runDir, { recursive: true, force: true })
     },
   }
-  await until(() => get('menu.victim.test'), '200 victim', 90_000).catch((error) => {
+  const host = hasGateways ? 'menu.victim.test' : 'shop.victim.test'
+  await until(() => get(host), '200 victim', 90_000).catch((error) => {
     throw new Error(`${error}\n${lab.controller.output()}`)
   })
   return lab

@@ -19,6 +19,9 @@ import { sharedNginxScenarios } from './shared-nginx.ts'
 import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
 import { swapScenarios } from './swap.ts'
 import { tlsNameScenarios } from './tls-names.ts'
+import { transparencyScenarios } from './transparency/compare.ts'
+import { ingressCases } from './transparency/ingress-cases.ts'
+import { routeCases } from './transparency/route-cases.ts'
 import { upgrade } from './upgrade.ts'
 import { withoutReloadScenarios } from './without-reload.ts'
 
@@ -40,6 +43,9 @@ export const scenarios = {
   ...oldWorkerScenarios,
   ...sessionScenarios,
   ...tlsNameScenarios,
+  ...transparencyScenarios,
+  ...ingressCases,
+  ...routeCases,
   prepareSessions,
   sessionReferee,
   prepareDeployments,
