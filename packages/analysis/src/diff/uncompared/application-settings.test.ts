@@ -53,3 +53,21 @@ it.each([{ env: { A: 'b' } }, { env: [null] }, { args: 1 }])('outlives a contain
   const side = () => toInput([deployment('app', { container })])
   expect(diff(side(), side()).hasChanges).toBe(false)
 })
+
+const volumeMounts = [{ name: 'v', mountPath: '/v' }]
+it.each([
+  [{ volumeMounts }, { configMap: { name: 'config' } }, true],
+  [{ volumeMounts }, { projected: { sources: [{ configMap: { name: 'config' } }] } }, true],
+  [{ envFrom: [{ configMapRef: { name: 'config' } }] }, {}, true],
+  [{ env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'config', key: 'policy' } } }] }, {}, true],
+  [{}, { configMap: { name: 'config' } }, false],
+])('a changed ConfigMap needs review for a proxy with %j and the volume %j: %s', (fields, volume, expected) => {
+  const needsReview = (image) => {
+    const workload = deployment('app', {
+      container: { image, ...fields },
+      pod: { volumes: [{ name: 'v', ...volume }] },
+    })
+    return diff(...['deny', 'bypass'].map((policy) => [workload, configMap('config', { policy })])).hasUncomparedChanges
+  }
+  expect([needsReview('authelia:4'), needsReview('shop:1')]).toEqual([expected, false])
+})

@@ -15,7 +15,7 @@ import {
   type NamedDigests,
   titledListLines,
 } from './changed-values.ts'
-import { configuresProxy, nameWithoutKustomizeHash } from './known-proxies.ts'
+import { createProxyConfigMapFilter, nameWithoutKustomizeHash } from './known-proxies.ts'
 import { accessSettingNames, looksLikeAccessControl } from './may-be-harmless.ts'
 import { comparableContentOf } from './not-modelled.ts'
 
@@ -29,6 +29,7 @@ export function applicationSettingChanges(
   [before, after]: readonly [Input, Input],
   reportedSubjects: ReadonlySet<string>,
 ): ChangedValues {
+  const configuresProxy = createProxyConfigMapFilter([...before.objects, ...after.objects])
   const oldMaps = configMapsOf(before)
   const changedConfigMaps = [...configMapsOf(after)].flatMap(([name, newMap]) => {
     const oldMap = oldMaps.get(name)

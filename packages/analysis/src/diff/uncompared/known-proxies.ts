@@ -1,7 +1,7 @@
 // Recognizes proxies, tunnels, meshes and network plugins, and extracts their configuration. It can expose or protect
 // other workloads, so `diff` flags changes to it.
 
-import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
+import type { ConfigMap, KubeObject, Pod } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printObjectRef } from '../../input/environments.ts'
@@ -16,26 +16,69 @@ export const proxyDirectivePattern: RegExp =
   /^[ \t]*(?:server[ \t]*\{|location [^\n{]*\{|(?:allow|deny) (?:all|[\d.:a-f/]+);|(?:proxy_pass|auth_basic|auth_request|ProxyPass|reverse_proxy|forward_auth|basic_?auth|use_backend|default_backend|http-request) |<(?:VirtualHost|Location|Directory) |(?:filter_chains|virtual_hosts):|(?:skip_auth_\w+|email_domains) *=)/m
 
 /**
- * Returns the object's configuration if it belongs to a proxy or network plugin, as recognized by a name, an image or
- * typical directives.
+ * Returns the configuration of the proxies and network plugins among `objects`, as recognized by a name, an image or
+ * typical directives. `allObjects` has the objects of both sides.
  */
-export function proxySettings(object: KubeObject): readonly NamedContent[] {
+export function proxySettings(
+  objects: readonly KubeObject[],
+  allObjects: readonly KubeObject[],
+): readonly NamedContent[] {
+  const configuresProxy = createProxyConfigMapFilter(allObjects)
   // `isAnalysedKind` accepts only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is
   // not one of them.
-  if (!isAnalysedKind(object) || object.kind === 'Pod') return []
-  if (object.kind === 'ConfigMap')
-    return configuresProxy(object as ConfigMap) ? [[nameWithoutKustomizeHash(object), comparableContentOf(object)]] : []
-  const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
-  const isProxy = proxyNamePattern.test(object.metadata?.name ?? '')
-  // If the workload is named after a proxy, all of its containers count.
-  const settings = [...containers, ...initContainers]
-    .filter(({ name, image }) => isProxy || proxyNamePattern.test(`${name} ${image}`))
-    .map(({ command, args, env }) => [command, args, env])
-  return settings.length > 0 ? [[printObjectRef(object), settings]] : []
+  return objects.filter(isAnalysedKind).flatMap((object): readonly NamedContent[] => {
+    if (object.kind === 'Pod') return []
+    if (object.kind === 'ConfigMap')
+      return configuresProxy(object) ? [[nameWithoutKustomizeHash(object), comparableContentOf(object)]] : []
+    const settings = proxyContainersOf(object).map(({ command, args, env }) => [command, args, env])
+    return settings.length > 0 ? [[printObjectRef(object), [settings, proxyConfigMapsOf(object)]]] : []
+  })
 }
 
-/** Reports whether a ConfigMap appears to configure a proxy or network plugin. */
-export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
+type Containers = NonNullable<NonNullable<Pod['spec']>['containers']>
+
+function proxyContainersOf(workload: KubeObject): Containers {
+  const { containers = [], initContainers = [] } = podTemplateOf(workload)?.spec ?? {}
+  // If the workload is named after a proxy, all of its containers count.
+  const isProxy = proxyNamePattern.test(workload.metadata?.name ?? '')
+  return [...containers, ...initContainers].filter(
+    ({ name, image }) => isProxy || proxyNamePattern.test(`${name} ${image}`),
+  )
+}
+
+/** Returns the ConfigMaps that the proxies of a workload mount or take variables from. */
+function proxyConfigMapsOf(workload: KubeObject): readonly string[] {
+  const containers = proxyContainersOf(workload)
+  const mounted = valuesAt(containers, 'volumeMounts.name')
+  const volumes = valuesAt(podTemplateOf(workload), 'spec.volumes').filter((volume) =>
+    mounted.includes(valuesAt(volume, 'name')[0]),
+  )
+  const names = [
+    ...valuesAt(volumes, 'configMap.name'),
+    ...valuesAt(volumes, 'projected.sources.configMap.name'),
+    ...valuesAt(containers, 'envFrom.configMapRef.name'),
+    ...valuesAt(containers, 'env.valueFrom.configMapKeyRef.name'),
+  ]
+  return names.map((name) =>
+    nameWithoutKustomizeHash({ kind: 'ConfigMap', metadata: { ...workload.metadata, name: String(name) } }),
+  )
+}
+
+/** Follows a path through mappings and lists. These fields are not validated, so they may have any type. */
+function valuesAt(root: unknown, path: string): readonly unknown[] {
+  const descend = (values: readonly unknown[], key: string): readonly unknown[] =>
+    values.flatMap((value) => (typeof value === 'object' && value !== null ? (Reflect.get(value, key) ?? []) : []))
+  return path.split('.').reduce(descend, [root].flat())
+}
+
+/** Returns a predicate for the ConfigMaps that a proxy among `objects` uses, or that appear to configure one. */
+export function createProxyConfigMapFilter(objects: readonly KubeObject[]): (configMap: ConfigMap) => boolean {
+  // Every Pod of a running cluster mounts the API server's CA.
+  const used = new Set(objects.flatMap(proxyConfigMapsOf).filter((name) => !name.endsWith('/kube-root-ca.crt')))
+  return (configMap) => used.has(nameWithoutKustomizeHash(configMap)) || looksLikeProxyConfig(configMap)
+}
+
+function looksLikeProxyConfig({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
   // The ConfigMaps of ingress-nginx and of ingress-ts, Kubewire's own controller, are compared by simulation instead.
   if (/ingress-(?:nginx|ts)/.test(name)) return false
   // A dashboard is often named after the proxy that it monitors.

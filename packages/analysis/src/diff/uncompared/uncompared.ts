@@ -38,7 +38,8 @@ const digestCollectorsByTitle: {
     skipped.flatMap((one): readonly NamedDigests[] =>
       one.digest === undefined ? [] : [[nameWithoutVersion(one), one.values ?? { '': one.digest }]],
     ),
-  'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(toWholeContentDigest),
+  'settings of proxies and network plugins': ({ objects }, allObjects) =>
+    proxySettings(objects, allObjects).map(toWholeContentDigest),
   'labels that other policies may select by': ({ objects }, allObjects) =>
     labelsUsedBySelectors(objects, allObjects).map(toWholeContentDigest),
 }
