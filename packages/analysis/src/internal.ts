@@ -27,6 +27,7 @@ export { diffSectionNames, failingSections } from './diff/report/network-diff.ts
 export { describeChange } from './diff/report/print-comment.ts'
 export { classifyChangedTemplates, networkingKindsIn } from './diff/uncompared/changed-templates.ts'
 export { type ChangedValues, compareDigests, titledListLines } from './diff/uncompared/changed-values.ts'
+export { describeEditedRanges } from './diff/uncompared/edited-ranges.ts'
 export { canSuggestAsHarmless } from './diff/uncompared/may-be-harmless.ts'
 export { describeUnrenderedChanges } from './diff/uncompared/uncompared.ts'
 export {
@@ -38,7 +39,7 @@ export {
 export { isK8sGatewayNxdomain } from './engine/dns-failures.ts'
 export { furtherFailures, routedServices } from './engine/hop.ts'
 export { explainOtherController } from './engine/other-controller.ts'
-export { sampleUrl } from './engine/publications.ts'
+export { listPublications, sampleUrl } from './engine/publications.ts'
 export { parseConnectionTarget } from './engine/read-question.ts'
 export { findRequestUncertainty } from './engine/request-uncertainty.ts'
 export { createServedPathLister, type ServedPath } from './engine/served-paths.ts'
@@ -88,7 +89,7 @@ export { printProbeDiagnosis } from './probe/diagnose-probe.ts'
 export { assertSafeProbeRequest, planProbe } from './probe/plan-probe.ts'
 export { printProbeScript } from './probe/print-probe-script.ts'
 export { probe } from './probe/probe.ts'
-export { printJson } from './report/escape.ts'
+export { escapeMarkdown, markdownList, printJson } from './report/escape.ts'
 export {
   countProbes,
   isScenarioReportFormat,

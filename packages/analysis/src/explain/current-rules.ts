@@ -10,7 +10,7 @@ import { printRef } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { uniqueByJsonKey } from '../diff/samples/clients.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
-import { decidingHop, routedServices } from '../engine/hop.ts'
+import { type Diagnosis, decidingHop, routedServices } from '../engine/hop.ts'
 import { listPublications } from '../engine/publications.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import type { Input } from '../input/input.ts'
@@ -99,8 +99,14 @@ function checkAuthentication(
   const [first] = results
   if (first === undefined) return undefined
   return !admittedClient || first.authentication === 'unknown'
-    ? { kind: 'gap', summary: first.diagnosis.summary }
+    ? { kind: 'gap', summary: summaryWithCause(first.diagnosis) }
     : undefined
+}
+
+function summaryWithCause({ summary, cause }: Diagnosis): string {
+  if (cause === undefined || summary.includes(cause.message)) return summary
+  const place = [cause.object && printRef(cause.object), cause.field].filter(Boolean).join(' ')
+  return `${summary} (${place && `${place}: `}${cause.message})`
 }
 
 /** A client's result, and what the scenario file asserts about it. */

@@ -13,6 +13,7 @@ import type { AccessAnswer } from '../evaluate/answer.ts'
 import type { Witness } from '../report/effect.ts'
 import { differingObjects, objectsByName } from '../samples/workloads.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
+import { describeRangeChanges } from './range-changes.ts'
 
 /**
  * A client and its request as text, with the arguments of `kubewire explain` if that command can reproduce the request.
@@ -40,12 +41,15 @@ export function buildWitness(
 ): Witness {
   const directFields = changedFields(inputs, [...(newAnswer.objects ?? []), ...(oldAnswer.objects ?? [])])
   const fields = directFields.length > 0 ? directFields : changedFields(inputs, otherObjects())
+  const isExternalAccess = (oldAnswer.sourceRanges ?? newAnswer.sourceRanges) !== undefined
+  const rangeChanges = describeRangeChanges(inputs, [oldAnswer, newAnswer], isExternalAccess ? [] : otherObjects())
   return {
     client,
     request,
     before: oldAnswer.text,
     after: newAnswer.text,
     fields: fields.slice(0, maxFields),
+    ...(rangeChanges.length > 0 && { rangeChanges }),
     ...(explainArgs && { command: ['kubewire explain', ...explainArgs.map(shellArg)].join(' ') }),
   }
 }

@@ -50,8 +50,10 @@ export function evaluateClientAccess(
   client: Client,
   answerWithoutPaths: AccessAnswer = notFoundAnswer,
 ): AccessAnswer {
+  const sourceRanges = sourceRangesOf(paths)
   const answers = paths.map((accessPath) => ({
     ...evaluateOnPath(accessPath, client),
+    sourceRanges,
     sourceRangesText: printRanges(accessPath),
     probability: accessPath.probability ?? 1,
   }))
@@ -99,6 +101,16 @@ function evaluateOnPath(
   }
   const missing = unmetRequirement({ requirements, satisfiesAny }, client.credentials)
   return missing === undefined ? answer : rejected(printUnmetRequirement(missing), missing.kind)
+}
+
+function sourceRangesOf(paths: readonly AccessPath[]): NonNullable<AccessAnswer['sourceRanges']> {
+  const filtersByPath = paths.filter(({ answer }) => answer.rule !== undefined).map(addressFiltersOf)
+  const allowed = filtersByPath.flatMap((filters) => {
+    const lists = filters.map((filter) => filter.allowed).filter(({ length }) => length > 0)
+    // A client must be in every list of its path, so an entry of one list has no meaning on its own.
+    return lists.length > 1 ? lists.map((list) => list.join(' or ')).join(' within ') : (lists[0] ?? 'any address')
+  })
+  return { allowed, denied: filtersByPath.flat().flatMap(({ denied = [] }) => denied) }
 }
 
 function printRanges(accessPath: AccessPath): string {

@@ -28,6 +28,8 @@ export interface AccessAnswer {
   readonly uncertainties?: readonly string[]
   /** The source ranges that the network path allows, such as `10.0.0.0/8` or `any client`. */
   readonly sourceRangesText?: string
+  /** The entries of the allowlists and denylists of all network paths that have a rule for the request. */
+  readonly sourceRanges?: { readonly allowed: readonly string[]; readonly denied: readonly string[] }
   readonly backends?: readonly ReachedBackend[]
   /** The protections that still apply to an admitted client. */
   readonly guards?: readonly Guard[]

@@ -59,6 +59,8 @@ export interface Witness {
   readonly after: string
   /** The first few changed fields of the objects involved, such as `Ingress shop/web spec.tls[0].hosts[0]`. */
   readonly fields: readonly string[]
+  /** All added and removed address ranges, in phrases such as `now allows 203.0.113.0/24`. Absent if there are none. */
+  readonly rangeChanges?: readonly string[]
   /**
    * A `kubewire explain` command that follows the request, if there is one. Add the flags that name the input before
    * running it.

@@ -32,13 +32,14 @@ function mergeByRequest(entries: readonly LabelledChange[]): readonly LabelledCh
 }
 
 /**
- * Returns a key for grouping the entries that result from the same edit. They must have the same label and question.
+ * Returns a key for grouping the entries that result from the same edit. They must have the same label, question
+ * and ranges.
  * Entries with a URL and known changed fields must also share those fields, and others their subject and results.
  * Namespaces are removed from the fields: `Ingress shop/web spec.tls` becomes `Ingress web spec.tls`.
  */
 function editKeyOf({ label, subject, question, before, after, url, witness }: LabelledChange): string {
   const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
-  return JSON.stringify([label, question, fields || [subject, before, after]])
+  return JSON.stringify([label, question, witness?.rangeChanges, fields || [subject, before, after]])
 }
 
 /** Merges the changes that are the same in several environments into one that names all of them. */

@@ -114,7 +114,9 @@ function describeEdit(entries: readonly LabelledChange[]): string {
   const otherHosts = new Set(entries.map(({ subject }) => subject)).size - 1
   const noun = otherHosts === 1 ? 'host' : 'hosts'
   const otherHostsSuffix = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
-  return `- **${first.label}**${environmentSuffix}: ${truncateAndEscape(describeChange(first))}${otherHostsSuffix}.\n`
+  // The ranges are never truncated, because the widest may come last.
+  const ranges = (first.witness?.rangeChanges ?? []).map((phrase) => `; ${escapeMarkdown(phrase)}`).join('')
+  return `- **${first.label}**${environmentSuffix}: ${truncateAndEscape(describeChange(first))}${ranges}${otherHostsSuffix}.\n`
 }
 
 /** Describes a change in one sentence, without a full stop. */
