@@ -46,7 +46,7 @@ interface NamedTemplate {
 }
 
 /** Returns the named templates of a file. Each is taken to extend to the next `define`. */
-function parseNamedTemplates({ id, text }: Omit<NamedTemplate, 'name'>): readonly NamedTemplate[] {
+export function parseNamedTemplates({ id, text }: Omit<NamedTemplate, 'name'>): readonly NamedTemplate[] {
   return text.split(/(?=\{\{-?\s*define\s)/).flatMap((part) => {
     const [, name] = /^\{\{-?\s*define\s+"([^"]+)"/.exec(part) ?? []
     return name === undefined ? [] : { id, name, text: part }
@@ -54,7 +54,7 @@ function parseNamedTemplates({ id, text }: Omit<NamedTemplate, 'name'>): readonl
 }
 
 /** Returns the named templates that `text` includes by a literal name, directly or indirectly. */
-function findIncludedTemplates(
+export function findIncludedTemplates(
   text: string,
   definitions: ReadonlyMap<string, readonly NamedTemplate[]>,
 ): readonly NamedTemplate[] {

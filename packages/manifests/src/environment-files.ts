@@ -6,14 +6,14 @@
 // A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
 
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { listArgoOverrideFiles } from './argo-overrides.ts'
 import { findUnvendoredDependencies } from './chart-dependencies.ts'
 import { declaredPaths, type Environment, type RepositoryConfig } from './config.ts'
-import { isInside, type Kustomization } from './kustomizations.ts'
+import type { Kustomization } from './kustomizations.ts'
 import { createKustomizer, type Kustomizer } from './kustomizer.ts'
-import { isChart, isDirectory, memoized, readFileText } from './read-file.ts'
+import { isChart, isDirectory, listFilesFollowingLinks, memoized, readFileText } from './read-file.ts'
 import {
   findReleasePathRefs,
   type ReleasePathRefs,
@@ -48,7 +48,7 @@ export function createFileIndex(config: RepositoryConfig): FileIndex {
   // Latin-1 maps each byte to one character, so the hash is that of the file's bytes even if the file is binary.
   const textAt = memoized((file) => readFileSync(file, 'latin1'))
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
-  const filesAtOrBelow = memoized((path) => listFiles(path, []))
+  const filesAtOrBelow = memoized((path) => listFilesFollowingLinks(path))
   const releasePathsIn = memoized((file) => findReleasePathRefs(readFileText(file), file))
   const checkout: CachedCheckout = { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }
   const findInputFiles = (environment: Environment): ReadonlySet<string> => collectInputFiles(checkout, environment)
@@ -131,17 +131,4 @@ const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test
  */
 function hasPlugins(kustomization: Kustomization | undefined): boolean {
   return (kustomization?.fields['generators'] ?? kustomization?.fields['transformers']) !== undefined
-}
-
-/**
- * Lists the files at or below a path, except in .git and node_modules, following symbolic links as helm does.
- * `ancestors` has the directories being visited, to stop at a cycle.
- */
-function listFiles(path: string, ancestors: readonly string[]): readonly string[] {
-  if (!isDirectory(path)) return existsSync(path) && statSync(path).isFile() ? [path] : []
-  const real = realpathSync(path)
-  if (ancestors.some((ancestor) => isInside(ancestor, real))) return []
-  return readdirSync(path)
-    .filter((name) => name !== '.git' && name !== 'node_modules')
-    .flatMap((name) => listFiles(join(path, name), [...ancestors, real]))
 }

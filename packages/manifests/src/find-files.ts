@@ -19,6 +19,7 @@ import { type HelmTemplateOptions, startHelmTemplate } from './render.ts'
 import { renderTree } from './render-repository.ts'
 import type { ManifestTree } from './repository.ts'
 import { scanDirectory } from './scan-directory.ts'
+import type { UnstableFields } from './unstable/unstable-fields.ts'
 import { findExtraValuesFiles } from './values-files.ts'
 import { createWorkspace, type Workspace } from './workspace.ts'
 
@@ -43,6 +44,8 @@ export interface ReadHooks {
   readonly onProgress?: (text: string, isSlow?: boolean) => void
   /** The text of paths that the caller has already read, such as standard input and pipes. */
   readonly preloadedTexts?: ReadonlyMap<string, string>
+  /** If set, charts are checked for unstable fields, which are pinned in it. */
+  readonly unstableFields?: UnstableFields | undefined
 }
 
 /** The collected manifest texts, and what was skipped. */
@@ -70,7 +73,7 @@ export interface CollectedManifests {
 export function collectManifests(
   flags: FileFlags,
   hooks: ReadHooks,
-  workspace: Workspace = createWorkspace(),
+  workspace: Workspace = createWorkspace(hooks.unstableFields),
 ): CollectedManifests {
   const collected: CollectedManifests = {
     files: [],

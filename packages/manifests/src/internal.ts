@@ -17,7 +17,8 @@ export { configSchema, diffSections, type ProjectSettings, severities } from './
 export { createFileIndex, type FileIndex } from './environment-files.ts'
 export type { FileFlags } from './find-files.ts'
 export { rejectUnusedHelmOptions } from './find-files.ts'
-export { repositoryRoot } from './kustomizations.ts'
+export { findArtifactDirectories } from './flux-artifacts.ts'
+export { isInside, repositoryRoot } from './kustomizations.ts'
 export {
   buildExclusionFilter,
   controllerOptionsIn,
@@ -40,5 +41,6 @@ export {
   sequenceOf,
 } from './schema.ts'
 export type { UnreadFile } from './unread-files.ts'
+export { UnstableFields } from './unstable/unstable-fields.ts'
 export { validateObject } from './validate-object.ts'
 export { isInstalled } from './workspace.ts'

@@ -16,6 +16,7 @@ import { type CopyPlan, startCopy, startOfflineCopy } from './kustomize-copy.ts'
 import { describeOmittedRemotes, type OmittedRemote } from './omitted-remotes.ts'
 import { isDirectory, readFileText, readTextsAt } from './read-file.ts'
 import { startKustomize, type WaitForOutput } from './render.ts'
+import { readInputFiles } from './unstable/render-twice.ts'
 import type { Workspace } from './workspace.ts'
 
 /** A kustomization whose rendering has started. */
@@ -88,6 +89,13 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       usesHelm: kustomizations.some((kustomization) => listOf(fieldsToRender(kustomization)['helmCharts']).length > 0),
       allowsAnyPath: staysInsideRepository && !hasPlugins,
       allowsDownloads,
+      readInputs: () => ({
+        files: readInputFiles(directory, [...kustomizations.map(({ file }) => file), ...usedFilesOf(kustomizations)]),
+        values: [],
+        set: [],
+        parameters: edits,
+        isRemote: allowsDownloads,
+      }),
     }
     const resourcePaths = kustomizations.flatMap(({ file, fields }) =>
       stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),

@@ -80,7 +80,7 @@ export function loadEnvironment(
   const { root } = config
   const { allowsDownloads = false } = options
   const defaultNamespace = environment.namespace ?? options.namespace
-  const workspace = createWorkspace()
+  const workspace = createWorkspace(hooks.unstableFields)
   const isExcluded = buildExclusionFilter(config, options.exclude)
   const { tree, filesByPath, addDirectoryToTree, generatorSources } = createLazyTree(config, isExcluded)
   try {

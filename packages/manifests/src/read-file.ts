@@ -1,6 +1,6 @@
 // File system helpers for reading manifests, with a size limit and user-facing errors.
 
-import { type Dirent, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { type Dirent, existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { compareText } from '@kubewire/kube-model'
@@ -85,4 +85,17 @@ export function memoized<T>(compute: (key: string) => T): (key: string) => T {
     cache.set(key, value)
     return value
   }
+}
+
+/**
+ * Lists the files at or below a path, except in .git and node_modules, following symbolic links as helm does.
+ * `ancestors` has the directories being visited, to stop at a cycle.
+ */
+export function listFilesFollowingLinks(path: string, ancestors: readonly string[] = []): readonly string[] {
+  if (!isDirectory(path)) return existsSync(path) && statSync(path).isFile() ? [path] : []
+  const real = realpathSync(path)
+  if (ancestors.some((ancestor) => join(ancestor, '/').startsWith(join(real, '/')))) return []
+  return readdirSync(path)
+    .filter((name) => name !== '.git' && name !== 'node_modules')
+    .flatMap((name) => listFilesFollowingLinks(join(path, name), [...ancestors, real]))
 }

@@ -1,8 +1,12 @@
 // Builds and starts the `kubectl kustomize` and `helm template` commands, using the programs on the user's PATH.
 
-import { resolve } from 'node:path'
+import { existsSync, statSync } from 'node:fs'
+import { isAbsolute, resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
 import { helmApiVersions } from '@kubewire/analysis/internal'
+import { readFileText } from './read-file.ts'
+import type { RenderInputs } from './unstable/field-sources.ts'
+import { readInputFiles, startPinned } from './unstable/render-twice.ts'
 import type { Workspace } from './workspace.ts'
 
 /**
@@ -26,6 +30,7 @@ export interface KustomizeOptions {
   /** Whether a kustomization may read files outside its own directory. */
   readonly allowsAnyPath: boolean
   readonly allowsDownloads: boolean
+  readonly readInputs: () => RenderInputs
 }
 
 /**
@@ -51,7 +56,9 @@ export function startKustomize(
   }
   // kustomize clones remote repositories with git. `none` matches no protocol, so git refuses every clone.
   const environment = options.allowsDownloads ? {} : { GIT_ALLOW_PROTOCOL: 'none' }
-  return startProgram(workspace, directory, 'kubectl', ['kustomize', ...flags, target], environment)
+  const start = (env?: object): WaitForOutput =>
+    startProgram(workspace, directory, 'kubectl', ['kustomize', ...flags, target], { ...environment, ...env })
+  return options.usesHelm ? startPinned(workspace, start, options.readInputs) : start()
 }
 
 /**
@@ -89,15 +96,18 @@ export function startHelmTemplate(
   // versions. `helmApiVersions` lists the current built-in APIs, such as `apps/v1` and `apps/v1/Deployment`.
   const capabilities = ['--kube-version=1.37.0', ...helmApiVersions.map((api) => `--api-versions=${api}`)]
   const chart = source?.chart ?? resolve(directory)
-  return startProgram(workspace, directory, 'helm', [
-    'template',
-    '--skip-tests',
-    ...capabilities,
-    ...flags,
-    '--',
-    release || 'release-name',
-    chart,
-  ])
+  const args = ['template', '--skip-tests', ...capabilities, ...flags, '--', release || 'release-name', chart]
+  const start = (env?: object): WaitForOutput => startProgram(workspace, directory, 'helm', args, env)
+  // Values from a pipe or a URL cannot be read again, so what is behind a field would be unknown.
+  if (!values.every((file) => existsSync(file) && statSync(file).isFile())) return start()
+  const isRemote = !isAbsolute(chart)
+  return startPinned(workspace, start, () => ({
+    files: readInputFiles(chart, isRemote ? [] : [chart]),
+    values: values.map((file) => readFileText(file)),
+    set: [...set, ...setString],
+    parameters: [release, namespace, isRemote && source],
+    isRemote,
+  }))
 }
 
 function startProgram(

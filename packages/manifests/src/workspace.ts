@@ -4,9 +4,11 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, write
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join, resolve } from 'node:path'
 import { createProgramRunner, type ProgramRunner } from './runner.ts'
+import type { UnstableFields } from './unstable/unstable-fields.ts'
 
 /** The program runner and temporary files for reading one set of manifests, as in one call of `loadEnvironment`. */
 export interface Workspace extends ProgramRunner {
+  readonly unstableFields?: UnstableFields | undefined
   /** Reports whether a program is on `PATH`. */
   isInstalled(program: string): boolean
   /** Creates an empty temporary directory, and returns its path. */
@@ -16,7 +18,7 @@ export interface Workspace extends ProgramRunner {
 }
 
 /** Creates a workspace. Its `close` stops the runner and removes all temporary files. */
-export function createWorkspace(): Workspace {
+export function createWorkspace(unstableFields?: UnstableFields): Workspace {
   const runner = createProgramRunner()
   let root: string | undefined
   let count = 0
@@ -27,6 +29,7 @@ export function createWorkspace(): Workspace {
     return path
   }
   return {
+    unstableFields,
     start: runner.start,
     isInstalled,
     createTempDirectory,
