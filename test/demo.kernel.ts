@@ -105,6 +105,30 @@ spec:
         paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]
 `
 
+const routeManifests = `apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: edge}
+spec: {gatewayClassName: kubewire, listeners: [{name: http, protocol: HTTP, port: 80}]}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: web}
+spec:
+  parentRefs: [{name: edge}]
+  hostnames: ['*.routes.example.org']
+  rules:
+    - backendRefs: &web [{name: web, port: 80}]
+    - matches: [{path: {value: /v1}, method: POST, headers: [{name: a, value: b}], queryParams: [{name: c, value: d}]}]
+      filters: [{type: URLRewrite, urlRewrite: {hostname: b.test, path: {type: ReplacePrefixMatch, replacePrefixMatch: /}}}]
+      backendRefs: *web
+    - matches: [{path: {type: Exact, value: /old}}]
+      filters: [{type: RequestRedirect, requestRedirect: {scheme: https, statusCode: 301}}]
+    - {matches: [{path: {value: /gone}}], backendRefs: [{name: missing, port: 80}]}
+    - {matches: [{path: {value: /split}}], backendRefs: [{name: web, port: 80, weight: 99}, {name: missing, port: 80}]}
+    - {matches: [{path: {type: RegularExpression, value: '/id/[0-9]+'}}], backendRefs: *web}
+    - {matches: [{path: {type: Exact, value: /old}}], backendRefs: *web}
+`
+
 function leftNamespaces(): string[] {
   const { stdout } = spawnSync('ip', ['netns', 'list'], { encoding: 'utf8' })
   return stdout.split('\n').filter((line) => line.startsWith(`${name}-`))
@@ -136,6 +160,23 @@ describe.skipIf(reason !== undefined)('the demo', () => {
     expect(stdout).toMatch(/^ok \d+ - default\/web serves https:\/\/web\.example\.org\/: .* → 200/m)
     expect(stdout).not.toMatch(/^not ok/m)
     expect(code).toBe(0)
+  })
+
+  it('checks each rule of an HTTPRoute, fails those with a missing Service, and lists the rest', async () => {
+    const file = join(folder, 'routes.yaml')
+    writeFileSync(file, `${ownManifests}---\n${routeManifests}`)
+    const { code, stdout } = await start(['--once', '-f', file, '--name', name]).ended
+    const expected = [
+      /^ok .* → web at \S+ got GET \/x /,
+      /^ok .* got POST \/x\?c=d host b\.test /,
+      /^ok .* → 301 https:\/\/any\.routes\.example\.org\/old$/,
+      /^not ok .*500/,
+      /^not ok .*missing/,
+      /SKIP it matches a regular expression/,
+      /SKIP .*rules\[2\] may take/,
+    ]
+    expect(stdout.match(/.* - HTTPRoute .*/g)).toEqual(expected.map((line) => expect.stringMatching(line)))
+    expect(code).toBe(1)
   })
 
   it('ends on Ctrl-C with everything it made removed', async () => {

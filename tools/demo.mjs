@@ -27,7 +27,7 @@ async function main(words) {
     stdio: ['ignore', 'ignore', 'inherit'],
   })
   if (bundle.status !== 0) return 1
-  const given = words.some((word) => /^(?:-f|--filename)/.test(word))
+  const given = words.some((word) => /^(?:-f|--filename|-k|--kustomize)/.test(word))
   const shop = given ? [] : ['-f', join(root, 'examples/shop')]
   process.env['KUBEWIRE_DEMO_AS_ROOT'] = nodeAsRoot([join(root, 'tools/demo.mjs'), ...words])
   return handOver([join(root, 'apps/kubewire/dist/main.js'), 'up', ...words, ...shop])

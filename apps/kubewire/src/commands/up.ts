@@ -8,6 +8,8 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
+import { selectEnvironments } from '../input/environment-values.ts'
+import { inputFlags, inputPathsOf } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
 import { editedFile } from '../up/checks/changes.ts'
 import { selectChecks } from '../up/checks/registry.ts'
@@ -27,20 +29,31 @@ const flags = {
     help: 'manifest file, directory, kustomization or Helm chart; changes are applied while the demo runs',
     shorthand: 'f',
   },
+  kustomize: inputFlags.kustomize,
+  values: inputFlags.values,
+  set: inputFlags.set,
+  release: inputFlags.release,
   env: { kind: 'string', default: '', help: 'the environment to run, if the directory has a kubewire.yaml' },
   once: { kind: 'bool', default: false, help: 'run the checks and exit, with status 0 if all pass' },
   name: { kind: 'string', default: '', help: 'prefix of the network namespaces; default kubewire' },
 } as const
 
 export const command: CliCommand = defineCommand({
-  usage: '-f PATH [--once]',
+  usage: '(-f PATH | -k DIRECTORY) [flags]',
   // This command interprets `--env` itself, so the CLI's shared handling of that flag does not apply.
   handlesEnvFlag: true,
   flags,
   run: async ({ values, output }) => {
-    const [path] = values.filename
-    if (path === undefined || values.filename.length > 1) throw new UsageError('expected one -f PATH')
+    const [path, ...otherPaths] = inputPathsOf({ ...values, recursive: true })
+    if (path === undefined || otherPaths.length > 0) throw new UsageError('expected one -f PATH or -k DIRECTORY')
     if (!existsSync(path)) throw new InputError(`expected a directory or a file at ${path}`)
+    // Rejects the flags that do not apply to this input, before anything is started.
+    selectEnvironments({ ...values, recursive: true })
+    const helm = {
+      values: values.values.map((file) => (existsSync(file) ? resolve(file) : file)),
+      set: values.set,
+      release: values.release,
+    }
     // On Debian, an ordinary user's PATH lacks the sbin directories, where nginx is installed.
     process.env['PATH'] = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/local/sbin:/usr/sbin:/sbin`
     const defaultName = values.once ? `kw${process.pid}` : 'kubewire'
@@ -54,7 +67,7 @@ export const command: CliCommand = defineCommand({
     const start: StartDemo = (manifests, signal) =>
       startVariant(
         buildDemoLayout(name),
-        { path: manifests, env: values.env },
+        { path: manifests, env: values.env, isKustomization: values.kustomize.length > 0, helm },
         (text) => output.writeStderr(`${text}\n`),
         signal,
       )

@@ -55,7 +55,7 @@ function asRunnableWorkload(object: Workload): KubeObject {
     spec: {
       replicas: spec?.replicas ?? 1,
       selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { ...template.spec, restartPolicy: 'Always' } },
+      template: { metadata: { ...template.metadata, labels }, spec: { ...template.spec, restartPolicy: 'Always' } },
     },
   }
   return deployment

@@ -8,7 +8,7 @@ import { applyAndWatchInput } from './follow-input.ts'
 
 const service = (name) => `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}}\nspec: {ports: [{port: 80}]}\n`
 
-async function follow(files, path) {
+async function follow(files, path, optionsAt = () => ({})) {
   const root = mkdtempSync(join(tmpdir(), 'follow-'))
   const write = (changes) => {
     for (const [name, text] of Object.entries(changes)) {
@@ -20,7 +20,7 @@ async function follow(files, path) {
   const server = await createMiniApiServer({ isPlainHttp: true })
   const said = []
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const followed = applyAndWatchInput(server, { path: join(root, path) }, (line) => said.push(line))
+  const followed = applyAndWatchInput(server, { path: join(root, path), ...optionsAt(root) }, (line) => said.push(line))
   onTestFinished(async () => {
     followed.close()
     vi.useRealTimers()
@@ -78,4 +78,34 @@ it('gives an Ingress the default class, also after an edit, and runs a Job as a 
   edit({ 'a.yaml': text('b.test') })
   expect(server.get('Ingress', 'a', 'default').spec).toEqual({ ingressClassName: 'nginx', rules: [{ host: 'b.test' }] })
   expect(names('Deployment')).toEqual(['a-job'])
+})
+
+it.skipIf(!isInstalled('helm'))('renders a chart with --set, and follows an edit of a --values file', async () => {
+  const files = {
+    'c/Chart.yaml': 'apiVersion: v2\nname: c\nversion: 1.0.0',
+    'c/templates/a.yaml': service('"{{ .Values.a }}-{{ .Values.b }}"'),
+    'prod.yaml': 'a: web',
+  }
+  const { edit, names } = await follow(files, 'c', (root) => ({
+    helm: { values: [join(root, 'prod.yaml')], set: ['b=eu'] },
+  }))
+  expect(names()).toEqual(['web-eu'])
+  edit({ 'prod.yaml': 'a: api' })
+  expect(names()).toEqual(['api-eu'])
+})
+
+it('reports a NetworkPolicy and a LoadBalancer once, and no other Service', async () => {
+  const { edit, said } = await follow(
+    {
+      'k8s/a.yaml':
+        '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: a}, spec: {podSelector: {}}}',
+      'k8s/b.yaml': service('b').replace('ports', 'type: LoadBalancer, ports'),
+    },
+    'k8s',
+  )
+  edit({ 'k8s/c.yaml': service('c') })
+  expect(said).toEqual([
+    expect.stringMatching(/enforce NetworkPolicy: .*a$/),
+    expect.stringMatching(/LoadBalancer.*b$/),
+  ])
 })

@@ -5,6 +5,7 @@ import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
 import { deepEqual, type KubeObject, printProblem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { MiniApiServer } from '@kubewire/mini-apiserver'
 import { adaptObjectsForDemo } from './demo-objects.ts'
+import { describeNotRun } from './not-run.ts'
 import { type DemoInput, digestOfFiles, readDemoInput } from './read-demo-input.ts'
 
 type Server = Pick<MiniApiServer, 'apply' | 'delete'>
@@ -40,7 +41,12 @@ export function applyAndWatchInput(
     const rejections = applyDifference(server, appliedObjects, desiredObjects)
     // A new object that the server rejected does not exist there, so it does not count as applied.
     appliedObjects = new Map([...desiredObjects].filter(([key]) => appliedObjects.has(key) || !rejections.has(key)))
-    reportNewLines([...errors.map(printProblem), ...describeSkipped(skipped), ...rejections.values()])
+    reportNewLines([
+      ...errors.map(printProblem),
+      ...describeSkipped(skipped),
+      ...rejections.values(),
+      ...describeNotRun([...appliedObjects.values()]),
+    ])
   }
   const poll = (): void => {
     const startMs = performance.now()

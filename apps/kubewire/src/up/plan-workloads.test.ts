@@ -1,7 +1,6 @@
 import type { Pod } from '@kubewire/kube-model'
-import { pod } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { ownerLabelKey, planWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
+import { planWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
 
 const milk = (replicas: number, readyReplicas?: number): Workload => ({
   kind: 'Deployment',
@@ -9,7 +8,10 @@ const milk = (replicas: number, readyReplicas?: number): Workload => ({
   spec: { replicas, template: { metadata: { labels: { app: 'milk' } }, spec: { containers: [] } } },
   ...(readyReplicas === undefined ? {} : { status: { readyReplicas } }),
 })
-const running = (name: string, ip: string): Pod => pod(`shop/${name}`, [ip], { [ownerLabelKey()]: 'milk' })
+const running = (name: string, podIP: string): Pod => ({
+  ...planWorkloads([milk(2)], [], 'node-1').find(({ pod }) => pod.metadata.name === name).pod,
+  status: { podIP },
+})
 
 function plan(deployments: readonly Workload[], pods: readonly Pod[]): string[] {
   return planWorkloads(deployments, pods, 'node-1').map((step: WorkloadStep) => {
@@ -38,6 +40,19 @@ test.each([
   ],
   ['pods beyond the number go', [milk(1, 1)], [one, two], ['delete milk-2']],
   ['pods of a Deployment that is gone go', [], [one], ['delete milk-1']],
+  [
+    'an edited template replaces the Pod',
+    [{ ...milk(1, 1), spec: { template: { metadata: { labels: { app: 'oat' } } } } }],
+    [one],
+    ['delete milk-1', 'report 0'],
+  ],
+  ['more replicas keep the Pod', [milk(2, 1)], [one], ['create milk-2']],
+  [
+    'a new generation is reported',
+    [{ ...milk(1, 1), metadata: { ...milk(1).metadata, generation: 2 } }],
+    [one],
+    ['report 1'],
+  ],
   ['what is ready is reported once', [milk(2)], [one, two], ['report 2']],
   ['and then there is nothing to do', [milk(2, 2)], [one, two], []],
   [

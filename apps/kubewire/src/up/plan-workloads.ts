@@ -2,6 +2,7 @@
 // computes the next writes to the API server, and workloads.ts executes them. No containers run: starting a Pod only
 // gives it addresses and marks it ready.
 
+import { digestOf } from '@kubewire/analysis/internal'
 import { compareText, type KubeObject, keyOf, type Pod } from '@kubewire/kube-model'
 
 /** The apps/v1 kinds for which the demo creates Pods. */
@@ -15,7 +16,11 @@ export interface Workload extends KubeObject {
     readonly ordinals?: { readonly start?: number }
     readonly template?: { readonly metadata?: KubeObject['metadata']; readonly spec?: object }
   }
-  readonly status?: { readonly replicas?: number; readonly readyReplicas?: number }
+  readonly status?: {
+    readonly replicas?: number
+    readonly readyReplicas?: number
+    readonly observedGeneration?: number
+  }
 }
 
 /** One write to the API server. `report` updates a Deployment's status. */
@@ -30,10 +35,19 @@ export type WorkloadStep =
       readonly needsBinding: boolean
       readonly ips: readonly string[]
     }
-  | { readonly kind: 'report'; readonly namespace: string; readonly name: string; readonly replicas: number }
+  | {
+      readonly kind: 'report'
+      readonly namespace: string
+      readonly name: string
+      readonly replicas: number
+      readonly generation: number | undefined
+    }
 
 /** Returns the label that links a Pod to its workload of this kind. The label's value is the workload's name. */
 export const ownerLabelKey = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
+
+/** The annotation with a digest of the template that a Pod was created from. */
+const templateDigestKey = 'demo.kubewire.example/template'
 
 /**
  * Returns the next steps that create, delete and start Pods and update the status of Deployments. A Pod is started only
@@ -55,23 +69,26 @@ export function planWorkloads(
 }
 
 function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: string): WorkloadStep[] {
-  const { kind, metadata: { namespace = '', name = '' } = {}, status } = workload
+  const { kind, metadata: { namespace = '', name = '', generation } = {}, spec, status } = workload
   const ownedPods = pods.filter(
     (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabelKey(kind)] === name,
   )
   const desiredPodsByName = new Map(desiredPods(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
   const existingPodNames = new Set(ownedPods.map((pod) => pod.metadata?.name ?? ''))
   const steps: WorkloadStep[] = []
-  for (const podName of existingPodNames)
-    if (!desiredPodsByName.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
+  const isCurrent = ({ metadata }: Pod): boolean =>
+    desiredPodsByName.has(metadata?.name ?? '') &&
+    metadata?.annotations?.[templateDigestKey] === digestOf(spec?.template)
+  // An outdated Pod is created again by the next plan, once its name is free.
+  for (const pod of ownedPods)
+    if (!isCurrent(pod)) steps.push({ kind: 'delete-pod', namespace, name: pod.metadata?.name ?? '' })
   for (const [podName, pod] of desiredPodsByName)
     if (!existingPodNames.has(podName)) steps.push({ kind: 'create-pod', pod })
   // A Pod counts as ready once it has an address, because `start-pod` sets both together.
-  const readyCount = ownedPods.filter(
-    (pod) => desiredPodsByName.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined,
-  ).length
-  if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== readyCount)
-    steps.push({ kind: 'report', namespace, name, replicas: readyCount })
+  const readyCount = ownedPods.filter((pod) => isCurrent(pod) && pod.status?.podIP !== undefined).length
+  const isReported = (status?.readyReplicas ?? 0) === readyCount && status?.observedGeneration === generation
+  if (kind === 'Deployment' && !isReported)
+    steps.push({ kind: 'report', namespace, name, replicas: readyCount, generation })
   return steps
 }
 
@@ -85,13 +102,14 @@ function desiredPods(
 ): readonly Pod[] {
   const { replicas = 1, template, serviceName, ordinals } = spec
   const labels = { ...template?.metadata?.labels, [ownerLabelKey(kind)]: name }
+  const annotations = { [templateDigestKey]: digestOf(template) }
 
   function statefulSetPod(replicaIndex: number): Pod {
     const ordinal = String(replicaIndex + (ordinals?.start ?? 0))
     const hostname = `${name}-${ordinal}`
     const podLabels = { 'statefulset.kubernetes.io/pod-name': hostname, 'apps.kubernetes.io/pod-index': ordinal }
     return {
-      metadata: { name: hostname, namespace, labels: { ...labels, ...podLabels } },
+      metadata: { name: hostname, namespace, labels: { ...labels, ...podLabels }, annotations },
       spec: { ...template?.spec, nodeName, hostname, ...(serviceName && { subdomain: serviceName }) },
     }
   }
@@ -100,7 +118,7 @@ function desiredPods(
     // The kind keeps the Pod names distinct if workloads of different kinds have the same name.
     const prefix = kind === 'Deployment' ? name : `${name}-${kind.toLowerCase()}`
     return {
-      metadata: { name: `${prefix}-${replicaIndex + 1}`, namespace, labels },
+      metadata: { name: `${prefix}-${replicaIndex + 1}`, namespace, labels, annotations },
       spec: { ...template?.spec, nodeName },
     }
   }

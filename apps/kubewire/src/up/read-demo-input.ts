@@ -1,13 +1,15 @@
 // Reads the manifests that `kubewire up -f` fills its demo cluster from. follow-input.ts calls it at startup, and again
 // whenever the digest of their source files changes.
 
-import { basename, dirname, resolve } from 'node:path'
+import { basename, dirname, relative, resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import {
   chooseEnvironment,
   createFileIndex,
   type Environment,
+  type FileFlags,
   isDirectory,
+  loadFiles,
   loadPaths,
   readConfigAt,
   repositoryRoot,
@@ -18,15 +20,19 @@ export interface DemoInput {
   readonly path: string
   /** The environment (a named list of manifest sources) to use from that kubewire.yaml. */
   readonly env?: string
+  /** Whether `path` was given with `-k`. */
+  readonly isKustomization?: boolean
+  readonly helm?: Required<Pick<FileFlags, 'values' | 'set' | 'release'>>
 }
 
 /** Reads and renders the input. A directory without manifests gives no objects, rather than an error. */
 export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'problems' | 'skipped'> {
+  if (input.isKustomization) return loadFiles({ filename: [], kustomize: [input.path], recursive: false })
   const environment = resolveEnvironment(input)
   const files = [...createFileIndex(environment.config).findInputFiles(environment)]
   const hasManifests = files.some((file) => /\.(?:ya?ml|json)$/.test(file))
   if (!hasManifests && isDirectory(input.path)) return { objects: [], problems: [] }
-  return loadPaths(input.path, input.env ? { env: input.env } : {}).input
+  return loadPaths(input.path, { ...input.helm, ...(input.env && { env: input.env }) }).input
 }
 
 /** Returns a digest of the input's source files, with which to detect that one has changed. */
@@ -40,8 +46,8 @@ export function digestOfFiles(input: DemoInput): string {
  * only source is `path`. The result is used only to find the source files, which include a kustomization's bases
  * outside the directory.
  */
-function resolveEnvironment({ path, env }: DemoInput): Environment {
-  const declaredConfig = readConfigAt(path)
+function resolveEnvironment({ path, env, isKustomization, helm }: DemoInput): Environment {
+  const declaredConfig = isKustomization ? undefined : readConfigAt(path)
   if (declaredConfig !== undefined) return chooseEnvironment(declaredConfig, env)
   const directory = dirname(resolve(path))
   const config = {
@@ -49,5 +55,6 @@ function resolveEnvironment({ path, env }: DemoInput): Environment {
     root: repositoryRoot(isDirectory(path) ? path : directory),
     settings: { environments: {} },
   }
-  return { name: '', config, sources: [{ directory: basename(resolve(path)) }] }
+  const valuesFiles = (helm?.values ?? []).map((file) => ({ file: relative(directory, file) }))
+  return { name: '', config, sources: [{ directory: basename(resolve(path)) }, ...valuesFiles] }
 }

@@ -56,6 +56,7 @@ export async function printTour({ context, api }: Demo, output: Output, remedy: 
 }
 
 async function runAndFormatCheck(check: DemoCheck, context: DemoContext): Promise<string> {
+  if (check.whyUnchecked !== undefined) return `# not checked: ${check.name}: ${check.whyUnchecked}\n\n`
   if ((await check.skipReason?.(context)) !== undefined) return ''
   const commandOutput = await check.perform(context).catch(String)
   const title = isExpected(check, commandOutput) ? check.name : `not as expected: ${check.name}`
@@ -93,8 +94,16 @@ async function runAndFormatTrace(context: DemoContext): Promise<string> {
 }
 
 /** Returns the flags that make another command read the demo's manifests. `-R` includes subdirectories. */
-function inputFlags({ path, env }: DemoInput): readonly string[] {
-  return ['-Rf', path, ...(env ? ['--env', env] : [])]
+function inputFlags({ path, env, isKustomization, helm }: DemoInput): readonly string[] {
+  const { values = [], set = [], release = 'release-name' } = helm ?? {}
+  return [
+    isKustomization ? '-k' : '-Rf',
+    path,
+    ...(env ? ['--env', env] : []),
+    ...values.flatMap((file) => ['--values', file]),
+    ...set.flatMap((pair) => ['--set', pair]),
+    ...(release === 'release-name' ? [] : ['--release', release]),
+  ]
 }
 
 function formatTourStep(title: string, command: string, commandOutput = ''): string {

@@ -79,8 +79,14 @@ async function applyStep(cluster: Cluster, step: WorkloadStep): Promise<void> {
     await ignoringStatus(404, patchStatus(cluster, podPath, status))
   } else {
     // A `report` step, which updates a Deployment's status.
-    const { replicas } = step
-    const status = { replicas, readyReplicas: replicas, availableReplicas: replicas, updatedReplicas: replicas }
+    const { replicas, generation: observedGeneration } = step
+    const status = {
+      observedGeneration,
+      replicas,
+      readyReplicas: replicas,
+      availableReplicas: replicas,
+      updatedReplicas: replicas,
+    }
     const path = `/apis/apps/v1/namespaces/${step.namespace}/deployments/${step.name}`
     await ignoringStatus(404, patchStatus(cluster, path, status))
   }

@@ -1,9 +1,9 @@
-// Generates the checks of `kubewire up` for arbitrary manifests, from the Services and Ingresses of the running demo
+// Generates the checks of `kubewire up` for arbitrary manifests, from the Services, Ingresses and routes of the demo
 // cluster. A check is a command, such as dig or curl, and its expected output. examples/shop has a fixed list of checks
 // instead (see registry.ts).
 
-import type { Cluster, Resource } from '@kubewire/informer'
-import { ConfigMaps, EndpointSlices, Ingresses, Services } from '@kubewire/informer/resources'
+import { type Cluster, defineResource, type Resource } from '@kubewire/informer'
+import { ConfigMaps, EndpointSlices, Ingresses, Namespaces, Secrets, Services } from '@kubewire/informer/resources'
 import {
   type ClusterSnapshot,
   type Ingress,
@@ -13,9 +13,11 @@ import {
   snapshotOf,
   sortedObjects,
 } from '@kubewire/kube-model'
+import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
 import type { DemoContext } from '../context.ts'
 import type { DemoCheck } from './check.ts'
 import { ingressChecksOf } from './generated-ingress-checks.ts'
+import { routeChecks } from './route-checks.ts'
 import { serviceChecks } from './service-checks.ts'
 
 // The demo's own infrastructure Services, which are not checked.
@@ -28,13 +30,14 @@ const infrastructureServices = new Set([
 // At most this many Services and Ingresses are checked, which is enough to show that the demo works.
 const maxObjectsPerKind = 15
 
-/** Returns checks for the Services and Ingresses of the running cluster, up to `maxObjectsPerKind` of each. */
+/** Returns checks for the routes of the running cluster, and for up to `maxObjectsPerKind` Services and Ingresses. */
 export async function generateChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
   const { snapshot, services, ingresses } = await listUserObjects(context)
   const settings = snapshot.configMaps.get('ingress-nginx-controller', 'ingress-nginx')?.data
   return [
     ...services.flatMap((service) => serviceChecks(snapshot, service)),
     ...ingresses.flatMap((ingress) => ingressChecksOf(ingress, settings)),
+    ...routeChecks(snapshot),
   ]
 }
 
@@ -53,8 +56,22 @@ export async function listUserObjects(
   }
 }
 
+const gatewayResources = Object.entries(gatewayKinds).map(([kind, plural]) =>
+  defineResource<KubeObject>({
+    group: gatewayGroup,
+    version: 'v1',
+    plural: plural.toLowerCase(),
+    kind,
+    isNamespaced: kind !== 'GatewayClass',
+  }),
+)
+
 async function readClusterSnapshot({ cluster }: DemoContext): Promise<ClusterSnapshot> {
+  const gatewayLists = await Promise.all(gatewayResources.map((resource) => listAll(cluster, resource)))
   return snapshotOf([
+    ...gatewayLists.flat(),
+    ...(await listAll(cluster, Namespaces)),
+    ...(await listAll(cluster, Secrets)),
     ...(await listAll(cluster, Services)),
     ...(await listAll(cluster, EndpointSlices)),
     ...(await listAll(cluster, Ingresses)),

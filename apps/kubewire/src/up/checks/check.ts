@@ -22,6 +22,8 @@ export interface DemoCheck<Context = DemoContext> {
   readonly needsFullDemo?: boolean
   /** Whether the check sends a request to the ingress controller. */
   readonly needsIngress?: boolean
+  /** Why the demo cannot check this on any machine. The check is then only listed. */
+  readonly whyUnchecked?: string
   /** Returns the reason to skip the check on this machine, or `undefined` to run it. */
   readonly skipReason?: (context: Context) => Promise<string | undefined>
 }
@@ -39,7 +41,7 @@ export async function runCheck<Context>(
   context: Context,
   testNumber: number,
 ): Promise<CheckResult> {
-  const reason = await check.skipReason?.(context)
+  const reason = check.whyUnchecked ?? (await check.skipReason?.(context))
   if (reason !== undefined) return { verdict: 'skipped', line: `ok ${testNumber} - ${check.name} # SKIP ${reason}` }
   const output = await check.perform(context).catch((error: unknown) => `error: ${(error as Error).message}`)
   const { expected } = check

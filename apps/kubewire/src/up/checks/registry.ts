@@ -6,7 +6,7 @@
 //
 //   input           with root          without root
 //   examples/shop   `shopChecks`       its DNS and HTTP checks, and simulated packets
-//   any other       generated checks   the generated DNS and Ingress checks
+//   any other       generated checks   the generated DNS, Ingress and route checks
 //
 // Without the ingress controller, its checks are dropped. For examples/shop without root, they are simulated instead.
 // The table describes `selectChecks`. Without root, `selectTourChecks` uses generated checks for examples/shop too.
@@ -62,12 +62,13 @@ export async function selectChecks({ context, api }: Demo): Promise<readonly Dem
 export async function selectTourChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
   const usesShopChecks = context.isFullDemo && (await isShopExample(context))
   const all = runnableChecks(usesShopChecks ? shopChecks : await generateChecks(context), context).filter(
-    (check) => check.isInTour,
+    (check) => check.isInTour || check.whyUnchecked,
   )
   if (context.isFullDemo) return all
   return [
     ...all.filter((check) => check.isDnsQuery).slice(0, 2),
-    ...all.filter((check) => !check.isDnsQuery).slice(0, 2),
+    ...all.filter((check) => !check.isDnsQuery && !check.whyUnchecked).slice(0, 2),
+    ...all.filter((check) => check.whyUnchecked),
   ]
 }
 
