@@ -31,6 +31,7 @@ const manifests = ({ login = sso } = {}): string =>
     .map((one) => stringify(one))
     .join('---\n')
 
+const git = 'git -c user.name=a -c user.email=a@example.org -c commit.gpgsign=false -c core.editor=true'
 const options = { timeout: 300_000, skip: !isInstalled('git') }
 
 /** `kubewire` is the bundle. `hasCommand: false` removes it, as on a runner that has only the checkout. */
@@ -50,7 +51,6 @@ async function repository(files: object) {
       mkdirSync(dirname(join(root, path)), { recursive: true })
       writeFileSync(join(root, path), text)
     }
-    const git = 'git -c user.name=a -c user.email=a@example.org -c commit.gpgsign=false'
     expect(shell(`git init -q; git add .; ${git} commit -qm a ${flag}`).status).toBe(0)
   }
   const steps = (): string[] =>
@@ -110,4 +110,108 @@ it('the files of release 0.4.0 keep their results, and init does not change them
     releasedStarter['kubewire-tests/k8s.yaml'],
   )
   expect(runSteps()).toEqual([0, 1, 1])
+})
+
+const helmOptions = { ...options, skip: options.skip || !isInstalled('helm') }
+const chartYaml = { 'c/Chart.yaml': 'apiVersion: v2\nname: c\nversion: 1.0.0' }
+const yamlOf = (...objects) => objects.map((one) => stringify(one)).join('---\n')
+const allowing = (name, list) => ({
+  [`c/templates/${name}.yaml`]: yamlOf(
+    ...app(name),
+    ingress(name, `/${name}`, name, { 'nginx.ingress.kubernetes.io/allowlist-source-range': list }),
+  ),
+})
+
+it(
+  'two accepted branches of a chart with a random value pass after a merge, a rebase and a promotion',
+  helmOptions,
+  async () => {
+    const { shell, read, commit, steps } = await repository({
+      ...chartYaml,
+      'c/templates/s.yaml': 'apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData:\n  a: {{ randAlpha 32 }}',
+      ...allowing('admin', '198.51.100.0/28'),
+      ...allowing('wiki', '198.51.100.0/28'),
+    })
+    const run = (line) => {
+      const { status, stdout, stderr } = shell(line)
+      expect(status, stdout + stderr).toBe(0)
+    }
+    const checkPullRequest = (branch, target) => {
+      run(`git checkout -q --detach ${target}; ${git} merge --no-ff ${branch}`)
+      for (const step of steps()) run(step)
+    }
+    const tests = 'kubewire-tests/c.yaml'
+    run('git branch -M main; kubewire init --ci')
+    commit()
+    run('git branch release')
+    for (const name of ['admin', 'wiki']) {
+      run(`git checkout -qb ${name} main`)
+      const handWritten = `  - to: http://shop.test/${name}/ours\n    from: 192.0.2.9\n    expect: {verdict: fails}\n`
+      commit({ ...allowing(name, '198.51.100.0/28,203.0.113.7/32'), [tests]: read(tests) + handWritten })
+      run('kubewire init --accept main')
+      commit({}, '--amend')
+    }
+    checkPullRequest('admin', 'main')
+    run('git branch -f main')
+
+    for (const command of ['merge', 'rebase']) {
+      expect(
+        shell(`git checkout -qb ${command} wiki; ${git} ${command} main`).stdout.match(/^CONFLICT/gm),
+      ).toHaveLength(2)
+      run(`kubewire init --accept main; git add .; ${git} ${command} --continue`)
+      checkPullRequest(command, 'main')
+      expect(
+        read(tests)
+          .match(/\w+\/ours/g)
+          .sort(),
+      ).toEqual(['admin/ours', 'wiki/ours'])
+      expect(read('kubewire-accepted.yaml').match(/now allows/g)).toHaveLength(2)
+    }
+
+    run('git checkout -qb promotion; kubewire init --accept release')
+    commit()
+    checkPullRequest('promotion', 'release')
+
+    // A merge queue that rebases puts several commits on the base.
+    commit(allowing('wiki', '0.0.0.0/0'))
+    commit({ README: '' })
+    expect(shell(`QUEUE_BASE=HEAD~2; ${steps().at(-1)}`)).toMatchObject({ status: 1 })
+    expect(parse(read('.github/workflows/kubewire.yml')).on).toHaveProperty('merge_group')
+  },
+)
+
+it('in a subdirectory, init suggests namespace and set, and lint names paths from the root', helmOptions, async () => {
+  const front = ingress('a', '/', 'web')
+  const inNamespace = (namespace) => (one) => ({ ...one, metadata: { ...one.metadata, namespace } })
+  const { shell } = await repository({
+    'ops/k8s/all.yaml': yamlOf(...app('web').map(inNamespace(undefined)), inNamespace('shop')(front)),
+    'ops/c/Chart.yaml': chartYaml['c/Chart.yaml'],
+    'ops/c/templates/a.yaml': allowing('a', '')['c/templates/a.yaml'],
+  })
+  const { stderr } = shell('cd ops; kubewire init --ci')
+  expect(stderr.match(/namespace: .*/g)).toEqual(['namespace: shop'])
+  expect(stderr).toMatch(/503.*allowlist-source-range.*\n.*set: \{KEY: VALUE\}/)
+  expect(shell('cd ops; kubewire lint -o github').stdout).toContain(' file=ops/k8s/all.yaml,')
+})
+
+it('init joins the directories of an ArtifactGenerator, and the workflow annotates no notes', options, async () => {
+  const artifacts = [{ name: 'apps', copy: [{ from: '@repo/apps/**', to: '@artifact/' }] }]
+  const sourceRef = { kind: 'ExternalArtifact', name: 'apps' }
+  const { shell, read, commit, steps } = await repository({
+    'cluster/all.yaml': yamlOf(
+      manifest('source.extensions.fluxcd.io/v1beta1 ArtifactGenerator', 'a', { artifacts }),
+      manifest('kustomize.toolkit.fluxcd.io/v1 Kustomization', 'a', { path: './prod', sourceRef }),
+    ),
+    'apps/prod/a.yaml': yamlOf(...app('web')),
+    'apps/dev/a.yaml': yamlOf(ingress('a', '/', 'web')),
+  })
+  shell('kubewire init --ci')
+  const sources = (...directories) => ({ sources: directories.map((directory) => ({ directory })) })
+  expect(parse(read('kubewire.yaml')).environments).toEqual({
+    cluster: sources('cluster', 'apps/prod'),
+    dev: sources('apps/dev'),
+  })
+  expect(shell(steps()[0]).stdout).toMatch(/^note file=apps\/dev/)
+  commit({ 'kubewire.yaml': stringify({ environments: { cluster: sources('cluster'), prod: sources('apps/prod') } }) })
+  expect(shell('kubewire init --ci').stderr).toContain('join prod with it')
 })

@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { isInstalled } from '@kubewire/manifests/internal'
 import { afterAll, describe, expect, it } from 'vitest'
 import { runCli } from '../run-cli.ts'
 
@@ -241,5 +242,126 @@ describe('the generated assertions', async () => {
   it('are not added to a file whose lists are in flow style', async () => {
     const text = 'environment: a\nrequireLogin: [{to: "http://web.test/"}]\n'
     expect(read(await accepted(base, { [tests]: text }), tests)).toBe(text)
+  })
+})
+
+describe('the ranges of an entry', () => {
+  const office = '198.51.100.0/28'
+  const many = Array.from({ length: 20 }, (_, index) => `203.0.113.${2 * index}/32`).join(', ')
+  const allowing = (list) => site(ranges(list))
+  const object = (type, spec) => ({ 'k8s/x.yaml': `{${type}, metadata: {name: x}, spec: {${spec}}}` })
+  const balancer = (list) =>
+    object(
+      'apiVersion: v1, kind: Service',
+      `type: LoadBalancer, ports: [{port: 80}], loadBalancerSourceRanges: [${list}]`,
+    )
+  const policy = (list) =>
+    object(
+      'apiVersion: networking.k8s.io/v1, kind: NetworkPolicy',
+      `podSelector: {}, ingress: [{from: [{ipBlock: {cidr: ${list}}}]}]`,
+    )
+  const middleware = (list) =>
+    object('apiVersion: traefik.io/v1alpha1, kind: Middleware', `ipAllowList: {sourceRange: [${list}]}`)
+
+  it.each([
+    ['a long allowlist', allowing, `${office}, ${many}, 204.0.0.0/6`, /now allows 203.*204\.0\.0\.0\/6/],
+    ['a /0', allowing, '0.0.0.0/0', `now allows any address (0.0.0.0/0); no longer lists ${office}`],
+    ['a removed allowlist', (list) => site(list ? ranges(list) : {}), '', 'now allows any address;'],
+    ['a denylist', (list) => site({ 'denylist-source-range': list }), '10.0.0.0/8', `no longer denies ${office}`],
+    ['a load balancer', balancer, `${office}, 204.0.0.0/6`, 'now allows 204.0.0.0/6'],
+    ['a NetworkPolicy', policy, '196.0.0.0/6', 'now allows 196.0.0.0/6 for ingress'],
+    ['a Middleware', middleware, `${office}, 204.0.0.0/6`, 'Middleware default/x adds 204.0.0.0/6'],
+  ])('are in the record and the summary for %s', async (_, files, list, expected) => {
+    const base = start(files(office))
+    const change = await accepted(base, files(list))
+    const summary = await gate(base, change)
+    expect(read(change, file)).toMatch(expected)
+    expect(summary).toMatch(/^0 /)
+    expect(summary.replace(/<details>.*<\/details>/s, '')).toMatch(expected)
+  })
+
+  it('do not come from a Secret', async () => {
+    const secret = { 'k8s/s.yaml': '{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {a: 10.9.0.0/16}}' }
+    const record = read(await accepted(start({}), { ...middleware(office), ...secret }), file)
+    expect(record.match(/[\d.]+\/\d+/g)).toEqual([office])
+  })
+
+  it('cannot be deleted, but an entry of release 0.5.0 needs none', async () => {
+    const base = start(allowing(office))
+    const change = await accepted(base, allowing(`${office},203.0.113.7/32`))
+    const shortened = read(change, file).replaceAll('; now allows 203.0.113.7/32', '')
+    const released = shortened.replace(/digest: .*/, 'digest: 0be17af7fb6164fa547398225eac8090')
+    expect(await gate(base, edited(change, { [file]: shortened }))).toMatch(/^1 /)
+    expect(await gate(base, edited(change, { [file]: released }))).toMatch(/^0 /)
+  })
+})
+
+it.each([
+  ['', /^1 .*\*\*To accept:\*\* .*init --accept/s],
+  ['# none\n', /^1 /],
+  ['accepted:\n', /^1 /],
+  ['acepted: []\n', /^3 /],
+  ['<<<<<<< a\naccepted: []\n=======\n>>>>>>> b\n', /^3 .*merge conflict/s],
+])('a removed login with the record %j gives %s', async (text, expected) => {
+  const base = start(site(login))
+  expect(await gate(base, edited(base, { ...site({}), [file]: text }))).toMatch(expected)
+})
+
+it.each(['k8s', '.'])(
+  'with the source %s, a new test passes, and a proxy configuration beside it fails',
+  async (source) => {
+    const base = start(config('', source))
+    const adding = (text) => gate(base, edited(base, { 'kubewire-tests/ingress.yaml': text }))
+    const scenario = 'environment: a\nrequireLogin:\n- to: http://web.test/\n  headers:\n    host: a\n'
+    expect(await adding(scenario)).toMatch(/^0 /)
+    expect(await adding('ingress:\n- hostname: a.test\n')).toMatch(/^1 /)
+  },
+)
+
+describe.skipIf(!isInstalled('helm'))('a chart with htpasswd and a random name', () => {
+  const values = (users, tag = 1) => ({ 'c/values.yaml': `image: {tag: ${tag}}\nusers: {${users}}` })
+  const front = (annotations) => ({ 'c/templates/web.yaml': site(annotations)['k8s/web.yaml'] })
+  const secret = (hash) => ({
+    'c/templates/secret.yaml': `apiVersion: v1
+kind: Secret
+metadata: {name: users, labels: {app.kubernetes.io/version: "{{ .Values.image.tag }}"}}
+stringData:
+  auth: |
+    guest:${hash}
+    {{- range $user, $password := .Values.users }}
+    {{ htpasswd $user $password }}
+    {{- end }}`,
+  })
+  const custom = (name, value) => ({
+    [`c/templates/${name}.yaml`]: `apiVersion: x.test/v1\nkind: X\nmetadata:\n  name: ${name}-{{ uuidv4 }}\nspec:\n  a: "${value}"`,
+  })
+  const base = edited(undefined, {
+    '.git/HEAD': '',
+    'kubewire.yaml': config()['kubewire.yaml'].replace('directory: k8s', 'chart: c'),
+    'c/Chart.yaml': 'apiVersion: v2\nname: c\nversion: 1.0.0',
+    ...front({ 'auth-type': 'basic', 'auth-secret': 'users' }),
+    ...secret('hash1'),
+    ...custom('x', 'a'),
+    ...values('ann: first'),
+  })
+
+  it('passes with a new image tag, and names the fields', async () => {
+    const change = edited(base, values('ann: first', 2))
+    expect(await gate(base, change)).toMatch(/^0 .*Secret users stringData\.auth.*metadata\.name/s)
+    expect(await run('diff', join(base, 'c'), join(change, 'c'))).toMatch(/^0 .*not compared: .*stringData\.auth/s)
+  })
+
+  it.each([
+    ['a new user', values('ann: first, bob: second')],
+    ['a changed password', values('ann: second')],
+    ['a changed literal hash', secret('hash2')],
+    ['a removed password', front({})],
+    ['a new object with the time', custom('y', '{{ now | unixEpoch }}')],
+  ])('fails with %s until that is accepted, and again with a further password', async (_, files) => {
+    expect(await gate(base, edited(base, files))).toMatch(/^1 /)
+    const change = await accepted(base, files)
+    expect(read(change, file)).not.toMatch(/first|second|hash\d|\$2a/)
+    expect(await gate(base, change)).toMatch(/^0 /)
+    expect(await gate(base, edited(change, values('ann: third')))).toMatch(/^1 /)
   })
 })

@@ -7,7 +7,13 @@
 
 import { createHash } from 'node:crypto'
 import type { EffectChange, NetworkDiff } from '@kubewire/analysis'
-import { describeChange, diffSectionNames, type EditedField, findEditedFields } from '@kubewire/analysis/internal'
+import {
+  describeChange,
+  describeEditedRanges,
+  diffSectionNames,
+  type EditedField,
+  findEditedFields,
+} from '@kubewire/analysis/internal'
 import { type AcceptedEntry, keyOfEntry } from '../input/accepted-file.ts'
 import type { DiffSides } from '../input/diff-sides.ts'
 import { matchEntries } from '../input/entry-files.ts'
@@ -19,6 +25,8 @@ import { matchEntries } from '../input/entry-files.ts'
 export interface FindingEntry {
   readonly finding: EffectChange | string
   readonly entry: AcceptedEntry
+  /** The entry as release 0.5.0 wrote it, which accepts the finding too. */
+  readonly entryWithoutRanges: AcceptedEntry
 }
 
 /**
@@ -28,41 +36,48 @@ export interface FindingEntry {
  * therefore also covers every edited field in the finding's environment that can affect access. For a change that was
  * not compared, the digest covers the edited fields of all environments.
  */
-export function buildAcceptedEntries(
-  result: NetworkDiff,
-  { inputPairs, outsideChanges, acceptedFile }: DiffSides,
-): readonly FindingEntry[] {
+export function buildAcceptedEntries(result: NetworkDiff, sides: DiffSides): readonly FindingEntry[] {
+  const { outsideChanges, acceptedFile, unstableFields } = sides
   // The revisions or directories that precede file names in the findings, such as `main:`.
   const prefixes = (acceptedFile?.sidePrefixes ?? []).toSorted((a, b) => b.length - a.length)
-  const digestByEnvironment = digestEditsByEnvironment(inputPairs)
+  const toStableText = (text: string): string => withoutSidePrefixes(unstableFields.toStableText(text), prefixes)
+  const digestByEnvironment = digestEditsByEnvironment(sides)
   const environmentDigests = [...digestByEnvironment].map(([name = '', digest]) => `${name},${digest}`).sort()
   // `outsideChanges` has the edits that belong to no compared environment, such as those of unread files.
-  const allEditDigests = [environmentDigests, digestOfEdits(outsideChanges?.edits ?? [])]
+  const digest = digestOf([environmentDigests, digestOfEdits(outsideChanges?.edits ?? [], sides)])
   const compared = diffSectionNames.flatMap((section) =>
-    result[section].map((finding) => ({
-      finding,
-      entry: entryForFinding(section, finding, digestByEnvironment, prefixes),
-    })),
+    result[section].map((finding) => {
+      const entry = entryForFinding(section, finding, digestByEnvironment, toStableText)
+      return withRanges(finding, entry, finding.witness?.rangeChanges ?? [])
+    }),
   )
-  const uncompared = (result.uncomparedChanges ?? []).map((finding) => ({
-    finding,
-    entry: {
-      section: 'notCompared' as const,
-      change: withoutSidePrefixes(finding, prefixes),
-      digest: digestOf(allEditDigests),
-    },
-  }))
+  const ranges = editedRangesOf(sides).map(toStableText)
+  const uncompared = (result.uncomparedChanges ?? []).map((finding) =>
+    withRanges(finding, { section: 'notCompared', change: toStableText(finding), digest }, ranges),
+  )
   return [...compared, ...uncompared]
+}
+
+/** Describes the CIDRs that were added to or removed from the objects of any environment. */
+export function editedRangesOf({ inputPairs }: DiffSides): readonly string[] {
+  return [...new Set(inputPairs.flatMap(({ before, after }) => describeEditedRanges([before, after])))].sort()
+}
+
+/** Adds the ranges to the description. The digest changes too, so that deleting them does not give a valid entry. */
+function withRanges(finding: FindingEntry['finding'], entry: AcceptedEntry, ranges: readonly string[]): FindingEntry {
+  const change = [entry.change, ...ranges].join('; ')
+  const digest = ranges.length === 0 ? entry.digest : digestOf([entry.digest, ranges])
+  return { finding, entry: { ...entry, change, digest }, entryWithoutRanges: entry }
 }
 
 /** A digest of the edited fields, by environment name. An environment without edits has none. */
 type EditDigests = ReadonlyMap<string | undefined, string>
 
-function digestEditsByEnvironment(inputPairs: DiffSides['inputPairs']): EditDigests {
+function digestEditsByEnvironment(sides: DiffSides): EditDigests {
   const digestByEnvironment = new Map<string | undefined, string>()
-  for (const { before, after, environment } of inputPairs) {
+  for (const { before, after, environment } of sides.inputPairs) {
     const edits = findEditedFields(before, after)
-    if (edits.length > 0) digestByEnvironment.set(environment?.name, digestOfEdits(edits))
+    if (edits.length > 0) digestByEnvironment.set(environment?.name, digestOfEdits(edits, sides))
   }
   return digestByEnvironment
 }
@@ -71,14 +86,14 @@ function entryForFinding(
   section: AcceptedEntry['section'],
   finding: EffectChange,
   digestByEnvironment: EditDigests,
-  prefixes: readonly string[],
+  toStableText: (text: string) => string,
 ): AcceptedEntry {
   // `question` is the example request, and `before` and `after` are its results on the two sides.
   const { environment, subject, question, before, after } = finding
   // The added space lets a prefix at the very start of the text match too.
-  const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`, prefixes))
+  const findingTexts = [subject, question, before, after].map((text) => toStableText(` ${text}`))
   const digest = digestOf([findingTexts, digestByEnvironment.get(environment)])
-  const change = withoutSidePrefixes(describeChange(finding), prefixes)
+  const change = toStableText(describeChange(finding))
   return { section, ...(environment !== undefined && { environment }), change, digest }
 }
 
@@ -94,8 +109,8 @@ function withoutSidePrefixes(text: string, prefixes: readonly string[]): string 
   return stripped
 }
 
-function digestOfEdits(edits: readonly EditedField[]): string {
-  return digestOf(edits.map((edit) => JSON.stringify(edit)).sort())
+function digestOfEdits(edits: readonly EditedField[], { unstableFields }: DiffSides): string {
+  return digestOf(edits.map((edit) => JSON.stringify(unstableFields.toStableEdit(edit))).sort())
 }
 
 /** Returns the first 32 hex digits of the SHA-256 hash of the value's JSON text. */
@@ -114,10 +129,12 @@ export function markAcceptedFindings(
 ): { readonly result: NetworkDiff; readonly unmatchedEntryCount: number } {
   const added = sides.acceptedFile?.addedEntries ?? []
   if (added.length === 0) return { result, unmatchedEntryCount: 0 }
+  const addedKeys = added.map(keyOfEntry)
+  const recordedKeys = new Set(addedKeys)
   const matched = matchEntries(
     buildAcceptedEntries(result, sides),
-    ({ entry }) => keyOfEntry(entry),
-    added.map(keyOfEntry),
+    ({ entry, entryWithoutRanges }) => keyOfEntry(recordedKeys.has(keyOfEntry(entry)) ? entry : entryWithoutRanges),
+    addedKeys,
   )
   const acceptedFindings = new Set([...matched].map(({ finding }) => finding))
   const markedSections = diffSectionNames.map((section) => [

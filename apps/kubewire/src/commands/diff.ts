@@ -7,7 +7,7 @@
 // those of some Helm values, are "uncompared" and are in the section `notCompared`.
 
 import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
-import { failingSections } from '@kubewire/analysis/internal'
+import { escapeMarkdown, failingSections, markdownList } from '@kubewire/analysis/internal'
 import { parseFlags } from '@kubewire/daemon-kit'
 import { quoteFound } from '@kubewire/kube-model'
 import { diffSections } from '@kubewire/manifests/internal'
@@ -21,7 +21,7 @@ import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
 import { reportProblems } from '../output/report-problems.ts'
-import { markAcceptedFindings } from './accept-changes.ts'
+import { editedRangesOf, markAcceptedFindings } from './accept-changes.ts'
 import { compareSides, diffFlags } from './run-diff.ts'
 
 const flags = {
@@ -56,12 +56,16 @@ export const command: CliCommand = defineCommand({
     const { result, unmatchedEntryCount } = markAcceptedFindings(unmarkedResult, sides)
     const failOn = failOnFlag ?? sides.diffSettings?.failOn
     output.writeStdout(printDiff(result, format, { failOn }))
+    if (format === 'markdown') output.writeStdout(printSummaryNotes(unmarkedResult, sides))
     // Problems are errors in reading the input, not findings of the comparison.
     if (result.problems.length > 0) return reportProblems(output, result.problems)
     const failing = failingSections(result, failOn)
     if (failOn !== undefined && failing.length > 0) output.writeStderr(`fails because of: ${failing.join(', ')}\n`)
-    if (sides.acceptedFile && failing.length > 0)
-      writeStderrLines(output, acceptHints(sides.acceptedFile, unmatchedEntryCount))
+    if (sides.acceptedFile && failing.length > 0) {
+      const hints = acceptHints(sides.acceptedFile, unmatchedEntryCount)
+      writeStderrLines(output, hints)
+      if (format === 'markdown') output.writeStdout(`\n**To accept:** ${escapeMarkdown(hints.join('; '))}.\n`)
+    }
     if (failOn !== undefined && failing.includes('notCompared'))
       writeStderrLines(output, harmlessValuesHints(result.uncomparedValues ?? []))
     return failing.length > 0 ? exitCode.findings : exitCode.ok
@@ -78,7 +82,8 @@ interface DiffRun {
 /** Runs the comparison of `kubewire diff` for the arguments `argv`, and returns the result instead of printing it. */
 export function compareFromArgv(argv: readonly string[], output: Output): Promise<DiffRun> {
   const { values, given: explicitFlags, args } = parseFlags(flags, argv, { dialect: 'pflag' })
-  return compareEnvironments({ values, explicitFlags, args, output })
+  const recordingValues = { ...values, rewritesAcceptedFile: true }
+  return compareEnvironments({ values: recordingValues, explicitFlags, args, output })
 }
 
 async function compareEnvironments(invocation: Invocation<typeof flags>): Promise<DiffRun> {
@@ -119,6 +124,13 @@ async function compareEnvironments(invocation: Invocation<typeof flags>): Promis
     ...(uncomparedValues.length > 0 && { uncomparedValues }),
   }
   return { format, sides, result }
+}
+
+/** Returns the Markdown that follows the report: the ranges behind changes that were not compared, and unstable fields. */
+function printSummaryNotes({ hasUncomparedChanges, hasChanges }: NetworkDiff, sides: DiffSides): string {
+  if (hasUncomparedChanges) return markdownList('Edited address ranges:', editedRangesOf(sides))
+  // A report with changes lists these fields in its details.
+  return hasChanges ? '' : markdownList('Not compared, since every rendering differs:', sides.unstableFields.names())
 }
 
 /** Returns hints on how to accept the findings. `oldEntries` is an error if the old side's file cannot be read. */

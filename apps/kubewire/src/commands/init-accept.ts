@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { failingSections } from '@kubewire/analysis/internal'
 import { isDirectory, type RepositoryConfig } from '@kubewire/manifests/internal'
 import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
-import { defaultAcceptedFile, writeAcceptedFile } from '../input/accepted-file.ts'
+import { defaultAcceptedFile, isConflicted, writeAcceptedFile } from '../input/accepted-file.ts'
 import { writePullRequestRevisions } from '../input/git.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
 import { reportProblems } from '../output/report-problems.ts'
@@ -66,7 +66,7 @@ export async function acceptChanges(
   const file = join(directory, acceptedFileName)
   // Rewrite the file from the target branch's entries. This drops the entries that an earlier run added on this branch
   // (`addedEntries`), even if there is nothing new to record.
-  if (entries.length > 0 || sides.acceptedFile?.addedEntries.length)
+  if (entries.length > 0 || sides.acceptedFile?.addedEntries.length || isConflicted(file))
     writeAcceptedFile(file, [...targetEntries, ...entries])
   const lines = tests.files.flatMap(applyTestFileUpdate)
   writeStderrLines(output, [
@@ -76,5 +76,8 @@ export async function acceptChanges(
     ...lines,
     ...workflowNotes(config),
   ])
+  const unresolved = tests.files.map(({ path }) => path).filter(isConflicted)
+  if (unresolved.length > 0)
+    throw new InputError(`resolve the conflict of handwritten lines in ${unresolved.join(', ')}, and run this again`)
   return exitCode.ok
 }

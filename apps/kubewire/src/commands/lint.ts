@@ -4,7 +4,8 @@
 // A "finding" is a violation of a lint rule. A "problem" is a defect of the input itself, such as invalid YAML or an
 // unknown field. The baseline is a file of known findings, which do not fail the run.
 
-import { join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { type FindingsFormat, type LintResult, lint, printFindings, type RuleFinding } from '@kubewire/analysis'
 import {
   inputProblemFindings,
@@ -15,7 +16,7 @@ import {
   printJson,
   unreadablePathFinding,
 } from '@kubewire/analysis/internal'
-import { type Environment, type RepositoryConfig, severities } from '@kubewire/manifests/internal'
+import { type Environment, type RepositoryConfig, repositoryRoot, severities } from '@kubewire/manifests/internal'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { matchBaseline, updateBaseline } from '../input/baseline.ts'
@@ -127,7 +128,16 @@ function printReport(
     ...inputProblemFindings(results.flatMap((result) => result.problems)),
     ...[...renderErrors.values()].map((message) => unreadablePathFinding(message)),
   ]
-  output.writeStdout(printFindings([...(format === 'text' ? [] : inputErrorFindings), ...findings], format, version))
+  const all = [...(format === 'text' ? [] : inputErrorFindings), ...findings]
+  output.writeStdout(printFindings(format === 'github' ? all.map(withPathFromRoot) : all, format, version))
+}
+
+/** GitHub resolves the file of an annotation from the repository's root, whatever the step's working directory. */
+function withPathFromRoot(finding: RuleFinding): RuleFinding {
+  const { position } = finding
+  if (position === undefined || !existsSync(position.file)) return finding
+  const file = relative(repositoryRoot('.'), position.file)
+  return file.startsWith('../') ? finding : { ...finding, position: { ...position, file } }
 }
 
 /** Returns the closing lines for standard error: what annotations suppressed, and what was not checked. */

@@ -106,7 +106,7 @@ export async function compareSides<Values extends DiffFlagValues, Result extends
 /** Merges what the environments could not compare or read, and adds the edits that belong to no environment. */
 function mergeUncompared(
   results: readonly EnvironmentResult<ComparisonResult>[],
-  { inputPairs, outsideChanges }: DiffSides,
+  { inputPairs, outsideChanges, unstableFields }: DiffSides,
 ): UncomparedSummary {
   // Some edits show in no environment's objects, such as an edit of a file that no environment reads.
   const {
@@ -131,7 +131,12 @@ function mergeUncompared(
     uncomparedValues: [
       ...new Set([...suggestedPatterns, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])]),
     ],
-    notCompared: [...otherUncomparedChanges, ...mergedLines(results, (result) => result.notCompared), ...harmlessEdits],
+    notCompared: [
+      ...otherUncomparedChanges,
+      ...mergedLines(results, (result) => result.notCompared),
+      ...harmlessEdits,
+      ...titledListLines('fields that differ in every rendering', unstableFields.names()),
+    ],
     uncomparedChanges: [...otherUncomparedChanges, ...mergedLines(results, (result) => result.uncomparedChanges ?? [])],
     hasUncomparedChanges:
       otherUncomparedChanges.length > 0 || results.some(({ result }) => result.hasUncomparedChanges),

@@ -7,11 +7,19 @@
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, normalize } from 'node:path'
-import { diffSections, isDirectory, mapping, readYamlFile, sequenceOf } from '@kubewire/manifests/internal'
+import {
+  diffSections,
+  isDirectory,
+  mapping,
+  readFileText,
+  readYamlFile,
+  sequenceOf,
+} from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { InputError, UsageError } from '../exit-code.ts'
 import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 import type { DiffSide } from './git-revision.ts'
+import { hasMergeConflict } from './merge-conflicts.ts'
 
 /** The file name that the generated CI workflow uses. */
 export const defaultAcceptedFile = 'kubewire-accepted.yaml'
@@ -20,7 +28,8 @@ const entrySchema = mapping(
   { section: v.picklist(diffSections), change: v.string(), digest: v.string() },
   { environment: v.string() },
 )
-const schema = mapping({ accepted: sequenceOf(entrySchema) }, {})
+// Deleting all entries leaves an empty file, or `accepted:` without a value.
+const schema = v.nullish(mapping({}, { accepted: sequenceOf(entrySchema) }))
 
 /**
  * The record of one accepted finding. `section` is the part of the report that lists it, `change` describes it for
@@ -62,13 +71,15 @@ export const keyOfEntry = ({ environment, section, change, digest }: AcceptedEnt
 export function readAcceptedFile(
   sides: readonly DiffSide[],
   configuredPath: string | undefined,
+  { rewritesAcceptedFile = false },
 ): AcceptedFile | undefined {
   const [before, after] = sides.map(({ path }) => (isDirectory(path) ? path : dirname(path)))
   if (configuredPath === undefined || before === undefined || after === undefined) return undefined
   // With an absolute path, both sides would read the same file, and no entry would count as added.
   if (isAbsolute(configuredPath)) throw new UsageError('expected --accepted with a path relative to OLD and NEW')
   const relativePath = normalize(configuredPath)
-  const newEntries = readEntries(join(after, relativePath))
+  const newFile = join(after, relativePath)
+  const newEntries = rewritesAcceptedFile && isConflicted(newFile) ? [] : readEntries(newFile)
   const oldEntries = entriesOrError(join(before, relativePath))
   // The new side's entries that the old side already has. If the old file is unreadable, all count as existing, so
   // that nothing is accepted.
@@ -92,8 +103,12 @@ export function readAcceptedFile(
   }
 }
 
+export const isConflicted = (file: string): boolean => existsSync(file) && hasMergeConflict(readFileText(file))
+
 function readEntries(file: string): readonly AcceptedEntry[] {
-  return existsSync(file) ? readYamlFile(schema, file).accepted : []
+  if (isConflicted(file))
+    throw new InputError(`${file} has a merge conflict; kubewire init --accept TARGET_BRANCH resolves it`)
+  return existsSync(file) ? (readYamlFile(schema, file)?.accepted ?? []) : []
 }
 
 /**

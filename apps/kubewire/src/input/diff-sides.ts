@@ -6,7 +6,7 @@
 
 import { type Input, readManifests } from '@kubewire/analysis'
 import { type EditedField, findEditedFields, selectInputs } from '@kubewire/analysis/internal'
-import type { Environment, ProjectSettings } from '@kubewire/manifests/internal'
+import type { Environment, ProjectSettings, UnstableFields } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import type { AcceptedFile } from './accepted-file.ts'
 import type { DiffSide } from './git-revision.ts'
@@ -23,6 +23,8 @@ export interface SideFlagValues extends Omit<InputValues, 'filename' | 'kustomiz
    * Absent for commands without `--accepted`.
    */
   readonly accepted?: string
+  /** Whether the new side's file is about to be replaced, so that a merge conflict in it is not an error. */
+  readonly rewritesAcceptedFile?: boolean
 }
 
 /** The old and the new input of one environment. */
@@ -38,6 +40,7 @@ export interface DiffSides {
   readonly inputPairs: readonly InputPair[]
   /** The differences that no pair shows, such as edits of files that no environment reads. */
   readonly outsideChanges?: UncomparedChanges
+  readonly unstableFields: UnstableFields
   readonly acceptedFile?: AcceptedFile | undefined
   /** The `diff` settings of the old side's kubewire.yaml, so that a change cannot relax the checks that apply to it. */
   readonly diffSettings?: ProjectSettings['diff']

@@ -19,7 +19,11 @@ export interface Submodule {
  * @throws InputError when there is no merge base, or git cannot write the tree
  */
 export function writePullRequestRevisions(target: string): readonly [string, string] {
-  const base = target.startsWith('-') ? undefined : gitOutput(['merge-base', target, 'HEAD'])
+  // During a merge, the work tree already has the changes of MERGE_HEAD. Given several commits after the first, git
+  // finds the base of their merge.
+  const mergeHead = gitOutput(['rev-parse', '--verify', '--quiet', 'MERGE_HEAD'])
+  const heads = mergeHead === undefined ? ['HEAD'] : ['HEAD', mergeHead]
+  const base = target.startsWith('-') ? undefined : gitOutput(['merge-base', target, ...heads])
   if (base === undefined)
     throw new InputError(`expected a directory, or a git revision that shares history with HEAD, at ${target}`)
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))

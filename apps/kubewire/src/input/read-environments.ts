@@ -26,6 +26,7 @@ import {
   loadEnvironmentStrictly,
   type ProjectSettings,
   type RepositoryConfig,
+  UnstableFields,
 } from '@kubewire/manifests/internal'
 import { type Output, writeStderrLines } from '../output/output.ts'
 import {
@@ -38,6 +39,7 @@ import {
 } from './diff-sides.ts'
 import type { DiffSide } from './git-revision.ts'
 import { findMaskedChanges } from './masked-changes.ts'
+import { isScenarioText, withoutScenarioFiles } from './own-tests.ts'
 import { environmentLoadOptions } from './read-input.ts'
 import { findUncomparedChanges, type SideFiles, type UncomparedChanges } from './unread-changes.ts'
 
@@ -59,7 +61,8 @@ export async function readEnvironments(
   output: Output,
 ): Promise<DiffSides> {
   const sides = [indexSide(oldSide), indexSide(newSide)] as const
-  const { pairs: inputPairs, renderFixLines, renderFixEdits } = await renderPairs(sides, values, output)
+  const unstableFields = new UnstableFields()
+  const { pairs: inputPairs, renderFixLines, renderFixEdits } = await renderPairs(sides, values, unstableFields, output)
   // This must follow `renderPairs`, which records in `sides` the templates and files that it read.
   const unrendered = findUnrenderedChanges(sides, values)
   // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
@@ -67,7 +70,7 @@ export async function readEnvironments(
   const masked =
     values.env === ''
       ? findMaskedChanges(sides, inputPairs, (environment) =>
-          loadEnvironmentStrictly(environment, environmentLoadOptions(values)),
+          loadEnvironmentStrictly(environment, environmentLoadOptions(values), { unstableFields }),
         )
       : []
   const [oldSettings, newSettings] = settingsDigests(oldSide, newSide)
@@ -82,7 +85,7 @@ export async function readEnvironments(
     mayAffectAccess: [...renderFixLines, ...settingsLines, ...unrendered.mayAffectAccess, ...maskedLines],
     edits: [...renderFixEdits, ...settingsEdits, ...(unrendered.edits ?? []), ...maskedEdits],
   }
-  return { inputPairs, outsideChanges, diffSettings: oldSide.config.settings.diff }
+  return { inputPairs, outsideChanges, unstableFields, diffSettings: oldSide.config.settings.diff }
 }
 
 /** A `ConfiguredSide` prepared for rendering: with the content hashes of its files, and its environments by name. */
@@ -152,6 +155,7 @@ interface RenderedPairs {
 async function renderPairs(
   sides: readonly [IndexedSide, IndexedSide],
   values: SideFlagValues,
+  unstableFields: UnstableFields,
   output: Output,
 ): Promise<RenderedPairs> {
   const [oldSide, newSide] = sides
@@ -166,7 +170,9 @@ async function renderPairs(
     // Templates are collected per side, not per pair, because a template without output here may have output in another
     // environment.
     const { templates: newTemplates = [], ...input } = await side.read(() =>
-      environment ? loadEnvironment(environment, environmentLoadOptions(values)) : readManifests([]),
+      environment
+        ? withoutScenarioFiles(loadEnvironment(environment, environmentLoadOptions(values), { unstableFields }))
+        : readManifests([]),
     )
     templates.push(...newTemplates.filter(({ id }) => !isExcluded(join(oldSide.config.root, id))))
     readPaths.push(...(input.readPaths ?? []))
@@ -215,7 +221,10 @@ function findUnrenderedChanges(
   const filesOf = (side: IndexedSide): SideFiles => ({
     ...side,
     // With `--env`, the other environments were not rendered, so it is unknown which files are unread.
-    unreadFiles: values.env === '' ? side.fileIndex.findUnreadFiles(side.readPaths, differs) : [],
+    unreadFiles:
+      values.env === ''
+        ? side.fileIndex.findUnreadFiles(side.readPaths, differs).filter(({ text }) => !isScenarioText(text))
+        : [],
   })
   return findUncomparedChanges(filesOf(oldSide), filesOf(newSide), settings.diff)
 }

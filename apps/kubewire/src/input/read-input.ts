@@ -12,6 +12,7 @@ import {
   isDirectory,
   loadEnvironmentStrictly,
   loadFiles,
+  type UnstableFields,
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
@@ -137,15 +138,18 @@ function parseVarFlags(assignments: readonly string[] = []): { readonly [name: s
 }
 
 /** Reads the environment, or every path of `-f` and `-k`. */
-export async function readFiles(values: SourceValues, output: Output): Promise<Input> {
+export async function readFiles(values: SourceValues, output: Output, unstableFields?: UnstableFields): Promise<Input> {
   const onProgress = (text: string, isSlow?: boolean): void => output.showProgress?.(text, isSlow)
   if (values.environment !== undefined)
-    return loadEnvironmentStrictly(values.environment, environmentLoadOptions(values), { onProgress })
+    return loadEnvironmentStrictly(values.environment, environmentLoadOptions(values), { onProgress, unstableFields })
   // Read single files and standard input here, because that is asynchronous. `loadFiles` reads the directories.
   const preloadedTexts = new Map<string, string>()
   for (const path of values.filename)
     if (!isDirectory(path)) preloadedTexts.set(path, await readFileOrStdin(path, output))
-  const input = loadFiles({ ...values, variables: parseVarFlags(values.var) }, { preloadedTexts, onProgress })
+  const input = loadFiles(
+    { ...values, variables: parseVarFlags(values.var) },
+    { preloadedTexts, onProgress, unstableFields },
+  )
   // Like kubectl, `-k` fetches remote bases unless the user passes `--allow-downloads=false`. In that case a skipped
   // remote base is an error, and not just a note.
   const remote = input.skipped?.find(({ reason }) => reason === 'remote')

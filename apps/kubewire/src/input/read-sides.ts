@@ -18,6 +18,7 @@ import {
   type RepositoryConfig,
   readConfigAt,
   rejectUnusedHelmOptions,
+  UnstableFields,
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
@@ -25,6 +26,7 @@ import { readAcceptedFile } from './accepted-file.ts'
 import { selectsCluster } from './cluster-flags.ts'
 import { allFieldsAsEdits, buildInputPair, type DiffSides, describeRepair, type SideFlagValues } from './diff-sides.ts'
 import { type DiffSide, openSide } from './git-revision.ts'
+import { withoutScenarioFiles } from './own-tests.ts'
 import { type ConfiguredSide, readEnvironments } from './read-environments.ts'
 import { readFiles } from './read-input.ts'
 import { readLiveInputs } from './read-live-inputs.ts'
@@ -67,7 +69,7 @@ async function readOpenedSides(
   const ownConfigs = flagValues.kustomize ? [] : sides.map(({ path }) => readConfigAt(path))
   // The file of accepted changes is not a manifest, so it is excluded from the input.
   const acceptedPath = flagValues.accepted === '' ? ownConfigs[0]?.settings.diff?.accepted : flagValues.accepted
-  const acceptedFile = readAcceptedFile(sides, acceptedPath)
+  const acceptedFile = readAcceptedFile(sides, acceptedPath, flagValues)
   const values = {
     ...flagValues,
     accepted: acceptedFile?.relativePath ?? '',
@@ -156,6 +158,7 @@ async function readOnePair(
   checkValuesFiles(valuesFiles, sides, output)
   // The inputs in the order of `sides`.
   const inputs: Input[] = []
+  const unstableFields = new UnstableFields()
   // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
   for (const side of sides.toReversed()) {
     const { path, resolveFile, read } = side
@@ -167,7 +170,8 @@ async function readOnePair(
       ...(environment && { environment }),
     }
     try {
-      inputs.unshift(await read(() => readFiles(source, output)))
+      const pinned = values.live ? undefined : unstableFields
+      inputs.unshift(await read(() => readFiles(source, output, pinned).then(withoutScenarioFiles)))
     } catch (error) {
       const needsRendering = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
       // This is `undefined` if the new side is the one that failed.
@@ -176,6 +180,7 @@ async function readOnePair(
       if (!needsRendering || !isNewSideReadable) throw error
       return {
         inputPairs: [],
+        unstableFields,
         outsideChanges: {
           mayAffectAccess: [describeRepair(side, error)],
           harmless: [],
@@ -186,6 +191,7 @@ async function readOnePair(
     }
   }
   return {
+    unstableFields,
     inputPairs: [
       buildInputPair(values.live ? await readLiveInputs(inputs, values, output) : inputs, values, environment),
     ],

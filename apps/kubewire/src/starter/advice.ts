@@ -3,13 +3,18 @@
 // charts. An `Input` is the result of rendering one environment. `kubewire diff` compares those results between
 // revisions, so it cannot evaluate a change to anything that is not rendered.
 
+import { resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { inferControllers, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
+import { inferControllers, listPublications, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
   controllerOptionsIn,
   createFileIndex,
   type Environment,
+  environmentsOf,
+  findArtifactDirectories,
+  isInside,
+  pathOfSource,
   type RepositoryConfig,
   type UnreadFile,
 } from '@kubewire/manifests/internal'
@@ -104,4 +109,42 @@ export function adviceOnVariables({ name }: Environment, { unresolvedVariables =
   return [
     `environment ${name} has unresolved variables, so objects that use them may get no tests; add this to it in kubewire.yaml: variables: {${entries}}`,
   ]
+}
+
+/** Suggests the setting `namespace` if a rule misses its Service only because one of the two names no namespace. */
+export function adviceOnNamespace(environment: Environment, input: Input): readonly string[] {
+  if (environment.namespace !== undefined) return []
+  const { services } = input.snapshot
+  const missing = listPublications(input)
+    .map(({ service }) => service)
+    .filter(({ name, namespace }) => services.get(name, namespace) === undefined)
+  const mismatches = missing.flatMap(({ name, namespace }) =>
+    [...services]
+      .filter(({ metadata }) => metadata?.name === name && [namespace, metadata.namespace].includes('default'))
+      .map(({ metadata }) => ({ name, wanted: namespace, found: metadata?.namespace })),
+  )
+  return mismatches.slice(0, 1).map(({ name, wanted, found }) => {
+    const namespace = wanted === 'default' ? found : wanted
+    return `environment ${environment.name} routes to Service ${wanted}/${name}, but has ${found}/${name}; if you deploy it with --namespace, add this to it in kubewire.yaml: namespace: ${namespace}`
+  })
+}
+
+/** Returns the other environments that a Flux ArtifactGenerator deploys to the cluster of this one. */
+export function findArtifactEnvironments({ config, sources }: Environment, input: Input): readonly Environment[] {
+  const directories = findArtifactDirectories(input, config.root)
+  const ownPaths = sources.map(pathOfSource)
+  const isMissing = (path: string): boolean =>
+    !ownPaths.includes(path) && directories.some((directory) => isInside(resolve(config.directory, path), directory))
+  return environmentsOf(config).filter((other) => other.sources.map(pathOfSource).every(isMissing))
+}
+
+/** Says which environments to join, or else that the sources have to follow an ArtifactGenerator. */
+export function adviceOnArtifacts(environment: Environment, input: Input): readonly string[] {
+  if (!input.objects.some(({ kind }) => kind === 'ArtifactGenerator')) return []
+  const others = findArtifactEnvironments(environment, input).map(({ name }) => name)
+  const edit =
+    others.length > 0
+      ? `join ${others.join(', ')} with it in kubewire.yaml, by moving their sources`
+      : `its sources must join all directories that it deploys, and are: ${environment.sources.map(pathOfSource).join(', ')}`
+  return [`environment ${environment.name} has an ArtifactGenerator, which rendering does not follow; ${edit}`]
 }

@@ -44,7 +44,12 @@ export async function planCiFiles(
   const existingWorkflow = existsSync(path) ? readFileText(path) : undefined
   const content = printWorkflow(config, steps, gitPackage)
   const outdatedSteps =
-    existingWorkflow === undefined ? [] : describeOutdatedSteps(existingWorkflow, config, steps, gitPackage)
+    existingWorkflow === undefined
+      ? []
+      : [
+          ...describeOutdatedSteps(existingWorkflow, config, steps, gitPackage),
+          ...(existingWorkflow.includes('merge_group') ? [] : ['it does not run in a merge queue']),
+        ]
   const workflow = {
     path,
     content,

@@ -13,9 +13,8 @@ import { version } from '../version.ts'
  * @throws UsageError when kubewire runs from source
  */
 export function readBundleFiles(): ReadonlyMap<string, Buffer> {
-  const directory = dirname(realpathSync(process.argv[1] ?? '.'))
-  // A bundle is recognized by its entry point and by the licence notices of its dependencies.
-  if (!['main.js', 'third-party.txt'].every((name) => existsSync(join(directory, name))))
+  const directory = findBundleDirectory()
+  if (directory === undefined)
     throw new UsageError('only a bundled kubewire can copy itself; build it, or pass --install-from URL#COMMIT')
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .filter((name) => !name.endsWith('.map') && statSync(join(directory, name)).isFile())
@@ -29,6 +28,17 @@ export function readBundleFiles(): ReadonlyMap<string, Buffer> {
     ['.gitignore', Buffer.from('!*\n')],
     ['.gitattributes', Buffer.from('* -text linguist-vendored\n')],
   ])
+}
+
+function findBundleDirectory(): string | undefined {
+  const directory = dirname(realpathSync(process.argv[1] ?? '.'))
+  // A bundle is recognized by its entry point and by the licence notices of its dependencies.
+  return ['main.js', 'third-party.txt'].every((name) => existsSync(join(directory, name))) ? directory : undefined
+}
+
+/** Reports whether `directory` exists and differs from the running bundle. */
+export function isOtherBuild(directory: string): boolean {
+  return existsSync(directory) && findBundleDirectory() !== undefined && !isCopyOf(readBundleFiles(), directory)
 }
 
 function withoutMapComment(name: string, content: Buffer): Buffer {

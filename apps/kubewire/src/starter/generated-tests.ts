@@ -11,6 +11,7 @@
 import { createHash } from 'node:crypto'
 import { digestOf } from '@kubewire/analysis/internal'
 import { Document, isMap, isNode, isScalar, isSeq, type Node, parseDocument, visit } from 'yaml'
+import { hasMergeConflict, splitMergeConflicts } from '../input/merge-conflicts.ts'
 
 /** The assertions of one environment, by their top-level key in the scenario file. */
 export type GeneratedAssertions = { readonly [listKey in (typeof assertionKeys)[number]]: readonly object[] }
@@ -48,7 +49,7 @@ function printAssertionLine(listKey: string, assertion: object, indent: string):
 
 /**
  * Adds the missing `wantedAssertions` to a scenario file, and removes generated ones that are no longer wanted. The
- * text is edited in place, so comments and formatting are preserved.
+ * text is edited in place, so comments and formatting are preserved. A merge conflict is resolved first.
  *
  * Returns `undefined` if the file does not parse, is for another environment, or has a list that is not in block style.
  *
@@ -60,7 +61,8 @@ export function updateTests(
   oldText: string | undefined,
 ): UpdatedTests | undefined {
   const headerOnlyText = header + new Document({ environment }).toString()
-  let text = oldText ?? headerOnlyText
+  let text = withoutConflicts(oldText ?? headerOnlyText)
+  if (text === undefined) return undefined
   let handWrittenCount = 0
   if (parseDocument(text).get('environment') !== environment) return undefined
   for (const listKey of assertionKeys) {
@@ -72,40 +74,97 @@ export function updateTests(
   return { text: text === headerOnlyText ? undefined : text, handWrittenCount }
 }
 
+/**
+ * Resolves a merge conflict by adding the handwritten assertions of one side to the other. Returns `undefined` if that
+ * would lose any other handwritten line.
+ */
+function withoutConflicts(text: string): string | undefined {
+  if (!hasMergeConflict(text)) return text
+  const [ours, theirs] = splitMergeConflicts(text)
+  return withHandWrittenLines(ours, theirs) ?? withHandWrittenLines(theirs, ours)
+}
+
+function withHandWrittenLines(text: string, other: string): string | undefined {
+  let merged = text
+  // The lines of `other` that are generated, or whose assertion `merged` has.
+  const covered: LineRange[] = []
+  for (const listKey of [...assertionKeys, 'isolated']) {
+    const [list, otherList] = [readList(merged, listKey), readList(other, listKey)]
+    if (list === undefined || otherList === undefined) return undefined
+    const present = new Set(list.items.filter(({ isGenerated }) => !isGenerated).map(({ digest }) => digest))
+    const missing = otherList.items.flatMap(({ isGenerated, digest, to }, index) => {
+      // Starting at the end of the previous item includes the comments above this one.
+      const from = (otherList.items[index - 1] ?? otherList.keyLine)?.to
+      return isGenerated || present.has(digest) ? [] : other.slice(from, to)
+    })
+    const indent = new RegExp(`^${otherList.indent}(?=.)`, 'gm')
+    const lines = missing.map((item) => withFinalNewline(item.replaceAll(indent, list.indent)))
+    merged = appendItems(merged, list, listKey, lines)
+    covered.push(...otherList.items, ...(otherList.keyLine ? [otherList.keyLine] : []))
+  }
+  const mergedLines = new Set(merged.split('\n').map((line) => line.trim()))
+  const otherLines = replaceLines(other, covered).split('\n')
+  return otherLines.every((line) => mergedLines.has(line.trim())) ? merged : undefined
+}
+
 /** Does the work of `updateTests` for the list under one top-level key. */
 function updateList(
   text: string,
   listKey: string,
   wantedAssertions: readonly object[],
 ): { text: string; handWrittenCount: number } | undefined {
+  const list = readList(text, listKey)
+  if (list === undefined) return undefined
+  const { items, keyLine, indent } = list
+  const print = (assertion: object): string => printAssertionLine(listKey, assertion, indent)
+  if (keyLine === undefined)
+    return { text: appendItems(text, list, listKey, wantedAssertions.map(print)), handWrittenCount: 0 }
+
+  // Assertions are compared by the digest of their content, so their formatting does not matter.
+  const present = new Map(items.map((item) => [item.digest, item]))
+  const wantedDigests = new Set(wantedAssertions.map(digestOf))
+  const stale = items.filter(({ isGenerated, digest }) => isGenerated && !wantedDigests.has(digest))
+  // A new assertion follows the one that is generated before it, so that git can merge changes of different URLs.
+  const added: Replacement[] = []
+  let offset = keyLine.to
+  for (const assertion of wantedAssertions) {
+    const item = present.get(digestOf(assertion))
+    if (item === undefined) added.push({ from: offset, to: offset, line: print(assertion) })
+    else offset = item.to
+  }
+  // If the list becomes empty, remove its key too.
+  const becomesEmpty = stale.length === items.length && added.length === 0
+  const updated = replaceLines(text, [...added, ...stale, ...(becomesEmpty ? [keyLine] : [])])
+  return { text: updated, handWrittenCount: items.filter(({ isGenerated }) => !isGenerated).length }
+}
+
+interface AssertionList {
+  /** Absent if the file lacks the list. */
+  readonly keyLine?: LineRange
+  readonly items: readonly ListItem[]
+  readonly indent: string
+}
+
+/** Returns `undefined` if the text does not parse, or the list is not in block style. */
+function readList(text: string, listKey: string): AssertionList | undefined {
   const document = parseDocument(text)
   const { contents, errors } = document
   if (errors.length > 0 || !isMap(contents) || contents.flow) return undefined
   const pair = contents.items.find(({ key }) => isScalar(key) && key.value === listKey)
-  if (pair === undefined) {
-    const lines = wantedAssertions.map((assertion) => printAssertionLine(listKey, assertion, '  ')).join('')
-    return { text: lines ? `${withFinalNewline(text)}${listKey}:\n${lines}` : text, handWrittenCount: 0 }
-  }
+  if (pair === undefined) return { items: [], indent: '  ' }
+  const keyLine = lineRangeOf(text, pair.key)
+  // A merge can remove all items and keep the key.
+  if (isScalar(pair.value) && pair.value.source === '') return { keyLine, items: [], indent: '  ' }
   if (!isSeq(pair.value) || pair.value.flow) return undefined
   const items = pair.value.items.filter(isNode).map((node) => readListItem(text, document, listKey, node))
-
-  // Assertions are compared by the digest of their content, so their formatting does not matter.
-  const present = new Set(items.map(({ digest }) => digest))
-  const wantedDigests = new Set(wantedAssertions.map(digestOf))
-  const stale = items.filter(({ isGenerated, digest }) => isGenerated && !wantedDigests.has(digest))
   const listStart = pair.value.range[0]
-  const indent = ' '.repeat(listStart - lineStart(text, listStart))
-  const added = wantedAssertions
-    .filter((assertion) => !present.has(digestOf(assertion)))
-    .map((assertion) => printAssertionLine(listKey, assertion, indent))
+  return { keyLine, items, indent: ' '.repeat(listStart - lineStart(text, listStart)) }
+}
 
-  const listEnd = items.at(-1)?.to ?? text.length
-  // If the list becomes empty, remove its key too.
-  const becomesEmpty = stale.length === items.length && added.length === 0
-  const removed = becomesEmpty ? [lineRangeOf(text, pair.key), ...stale] : stale
-  // Insert first. The new lines follow all items, so the offsets of the items stay valid.
-  const updated = removeLines(insertLines(text, listEnd, added), removed)
-  return { text: updated, handWrittenCount: items.filter(({ isGenerated }) => !isGenerated).length }
+function appendItems(text: string, { keyLine, items }: AssertionList, listKey: string, lines: string[]): string {
+  if (lines.length === 0) return text
+  const end = (items.at(-1) ?? keyLine)?.to ?? text.length
+  return replaceLines(text, [{ from: end, to: end, line: (keyLine ? '' : `${listKey}:\n`) + lines.join('') }])
 }
 
 /** Whole lines of a text, as character offsets. `to` is exclusive. */
@@ -129,16 +188,21 @@ function readListItem(text: string, document: Document, listKey: string, node: N
   return { from, to, digest: digestOf(value), isGenerated }
 }
 
-function insertLines(text: string, offset: number, lines: readonly string[]): string {
-  if (lines.length === 0) return text
-  return withFinalNewline(text.slice(0, offset)) + lines.join('') + text.slice(offset)
+/** Lines to remove, and the text to put in their place. */
+interface Replacement extends LineRange {
+  readonly line?: string
 }
 
-/** Removes ranges that are in ascending order. It starts with the last, so that the other offsets stay valid. */
-function removeLines(text: string, ranges: readonly LineRange[]): string {
-  let remaining = text
-  for (const { from, to } of ranges.toReversed()) remaining = remaining.slice(0, from) + remaining.slice(to)
-  return remaining
+/** Applies replacements that do not overlap. Those that start at the same offset keep their order. */
+function replaceLines(text: string, replacements: readonly Replacement[]): string {
+  const parts: string[] = []
+  let offset = 0
+  for (const { from, to, line = '' } of replacements.toSorted((a, b) => a.from - b.from)) {
+    const kept = text.slice(offset, from)
+    parts.push(kept && withFinalNewline(kept), line)
+    offset = to
+  }
+  return parts.join('') + text.slice(offset)
 }
 
 /** Returns the lines that a YAML node occupies. */

@@ -69,6 +69,8 @@ export async function planTests(
     // The assertions are true for this input. The notes explain the URLs that they do not fully cover.
     const { uncoveredUrlNotes, ...assertions } = await generateCurrentAssertions(input, analysisOptionsOf(environment))
     notes.push(...uncoveredUrlNotes.map((note) => `in ${name}, not fully tested: ${note}`))
+    if (uncoveredUrlNotes.length > 0 && environment.sources.some(({ chart }) => chart !== undefined))
+      notes.push(`if you deploy ${name} with --set, add those values to its chart in kubewire.yaml: set: {KEY: VALUE}`)
     files.push(plan(fileOf(name), name, assertions))
   }
   const declaredFileNames = Object.keys(config.settings.environments).map(fileOf)

@@ -17,7 +17,14 @@ import {
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
-import { adviceOnVariables, allowSnippetsConfigMapData, needsSnippetsAllowed } from './advice.ts'
+import {
+  adviceOnArtifacts,
+  adviceOnNamespace,
+  adviceOnVariables,
+  allowSnippetsConfigMapData,
+  findArtifactEnvironments,
+  needsSnippetsAllowed,
+} from './advice.ts'
 import type { RenderedEnvironment } from './plan-tests.ts'
 
 /** Renders the sources of an environment into Kubernetes objects. */
@@ -46,12 +53,32 @@ export function proposeConfig(directory: string, render: RenderEnvironment): Rep
     root: repositoryRoot(directory),
     settings: { environments, lint: { failOn: 'error' } },
   })
-  const entries = environmentsOf(configOf(proposeEnvironments(directory, render))).map((environment) => {
+  const proposed = environmentsOf(configOf(proposeEnvironments(directory, render)))
+  const entries = joinArtifactEnvironments(proposed, render).map((environment) => {
     const { name, sources } = environment
     const needsSettings = lacksSnippetSettings(tryRendering(environment, render))
     return [name, { sources, ...(needsSettings && { controller: { config: allowSnippetsConfigMapData } }) }] as const
   })
   return configOf(Object.fromEntries(entries))
+}
+
+/** Moves what an ArtifactGenerator deploys into its cluster's environment. A part that does not render stays apart. */
+function joinArtifactEnvironments(
+  environments: readonly Environment[],
+  render: RenderEnvironment,
+): readonly Environment[] {
+  const clusters = environments.map((environment) => {
+    const { input } = tryRendering(environment, render)
+    const parts = input ? findArtifactEnvironments(environment, input) : []
+    return { environment, parts: parts.filter((part) => tryRendering(part, render).input !== undefined) }
+  })
+  const joinedNames = new Set(clusters.flatMap(({ parts }) => parts.map(({ name }) => name)))
+  return clusters
+    .filter(({ environment, parts }) => parts.length > 0 || !joinedNames.has(environment.name))
+    .map(({ environment, parts }) => ({
+      ...environment,
+      sources: [environment, ...parts].flatMap(({ sources }) => sources),
+    }))
 }
 
 function lacksSnippetSettings({ environment, input }: RenderedEnvironment): boolean {
@@ -100,7 +127,10 @@ export function tryRendering(
     // A file that is not a manifest had nothing to render, so it is not counted.
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
     const line = `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
-    return { environment, input, lines: [line, ...adviceOnVariables(environment, input)] }
+    const advice = [adviceOnVariables, adviceOnNamespace, adviceOnArtifacts].flatMap((advise) =>
+      advise(environment, input),
+    )
+    return { environment, input, lines: [line, ...advice] }
   } catch (error) {
     if (error instanceof InputError) return { environment, lines: [`needs an edit: ${error.message}`] }
     throw error

@@ -2,12 +2,13 @@
 // test` are rewritten. The GitHub workflow is only checked, and a note says what to edit.
 
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { type RepositoryConfig, readFileText } from '@kubewire/manifests/internal'
 import { guardWrite, writeTextFile } from '../output/write-file.ts'
 import { hasTests, workflowPathOf } from './ci-files.ts'
+import { isOtherBuild } from './copy-bundle.ts'
 import type { PlannedScenarioFile } from './plan-tests.ts'
-import { describeOutdatedSteps } from './workflow.ts'
+import { describeOutdatedSteps, vendoredKubewirePath } from './workflow.ts'
 
 /**
  * Writes or removes one generated test file, and returns the messages for the user. `updated` is the file's new
@@ -35,13 +36,17 @@ export function applyTestFileUpdate({ path, oldText, updated }: PlannedScenarioF
 }
 
 /**
- * Returns a message for each step that the existing GitHub workflow lacks or should not have. It checks neither the
- * lint step nor where kubewire is installed from.
+ * Returns a message for each step that the existing GitHub workflow lacks or should not have, and for a committed
+ * copy of another build. It checks neither the lint step nor where kubewire is installed from.
  */
 export function workflowNotes(config: RepositoryConfig): readonly string[] {
   const path = workflowPathOf(config)
   const steps = { hasLint: false, hasTests: hasTests(config) }
   const installSource = undefined
   const gaps = existsSync(path) ? describeOutdatedSteps(readFileText(path), config, steps, installSource) : []
-  return gaps.map((gap) => `${path} needs an edit: ${gap}`)
+  const copyNote = `${vendoredKubewirePath} is another build, which may reject these entries; delete it and run kubewire init --ci`
+  return [
+    ...gaps.map((gap) => `${path} needs an edit: ${gap}`),
+    ...(isOtherBuild(join(config.root, vendoredKubewirePath)) ? [copyNote] : []),
+  ]
 }

@@ -46,10 +46,12 @@ function workflowCommandsOf({ settings }: RepositoryConfig, { hasLint, hasTests 
   // configuration (kubewire.yaml) already names that file.
   const accepted = settings.diff?.accepted === undefined ? ` --accepted ${defaultAcceptedFile}` : ''
   return [
-    ...(hasLint ? ['lint -o github'] : []),
+    // Notes stay in the log. As annotations, they would appear on every pull request.
+    ...(hasLint ? [`lint -o github | sed 's/^::notice/note/'`] : []),
     ...(hasTests ? ['test kubewire-tests'] : []),
-    // For a pull request, GitHub checks out a merge commit, whose first parent is the target branch.
-    `diff HEAD^ HEAD${accepted} -o markdown | tee -a "$GITHUB_STEP_SUMMARY"`,
+    // For a pull request, GitHub checks out a merge commit, whose first parent is the target branch. A merge queue
+    // may rebase instead, so there the event names the base.
+    `diff "\${QUEUE_BASE:-HEAD^}" HEAD${accepted} -o markdown | tee -a "$GITHUB_STEP_SUMMARY"`,
   ]
 }
 
@@ -70,7 +72,9 @@ export function printWorkflow(config: RepositoryConfig, steps: WorkflowSteps, gi
     (command) => `      - run: ${program} ${command}\n${workingDirectory}        if: \${{ !cancelled() }}\n`,
   )
   return `name: kubewire
-on: pull_request
+on:
+  pull_request:
+  merge_group:
 permissions:
   contents: read
 defaults:
@@ -79,9 +83,12 @@ defaults:
 jobs:
   kubewire:
     runs-on: ubuntu-latest
+    env:
+      QUEUE_BASE: \${{ github.event.merge_group.base_sha }}
     steps:
       - uses: actions/checkout@v6
-        with: {fetch-depth: 2}
+        with:
+          fetch-depth: \${{ github.event_name == 'pull_request' && 2 || 0 }}
       - uses: actions/setup-node@v6
         with: {node-version: 24, package-manager-cache: false}
 ${gitPackage ? install : ''}${runSteps.join('')}`
