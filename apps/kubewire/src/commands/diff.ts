@@ -126,7 +126,7 @@ async function compareEnvironments(invocation: Invocation<typeof flags>): Promis
   return { format, sides, result }
 }
 
-/** Returns the Markdown that follows the report: the ranges behind changes that were not compared, and unstable fields. */
+/** Returns the Markdown that follows the report: the ranges of uncompared changes, or the unstable fields. */
 function printSummaryNotes({ hasUncomparedChanges, hasChanges }: NetworkDiff, sides: DiffSides): string {
   if (hasUncomparedChanges) return markdownList('Edited address ranges:', editedRangesOf(sides))
   // A report with changes lists these fields in its details.

@@ -114,7 +114,7 @@ function valueDigests({ files, values, set }: RenderInputs): readonly (readonly 
   const subchartDefaults = [...files].filter(([path]) => /^charts\/.*\/values\.yaml$/.test(path))
   return [
     ...sortedEntries(leafDigests(merged)),
-    // Helm's values that could not be parsed here, and those defaults, get the empty path, which every reference matches.
+    // Those defaults, and values that do not parse here, get the empty path, which every reference matches.
     ...Object.keys(merged).flatMap((key) =>
       key.startsWith('(values file') ? [['', digestOf(merged[key])] as const] : [],
     ),

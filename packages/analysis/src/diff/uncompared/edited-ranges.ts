@@ -1,5 +1,5 @@
-// Finds the added and removed CIDRs in objects whose effect is not simulated, such as a Traefik Middleware or an Ingress
-// with a snippet. Other values are not shown, since they may be confidential.
+// Finds the added and removed CIDRs in objects whose effect is not simulated, such as a Traefik Middleware or an
+// Ingress with a snippet. Other values are not shown, since they may be confidential.
 
 import { type KubeObject, parseCidrSloppy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
