@@ -44,10 +44,10 @@ const routeTo = (name, port, protocol = 'HTTP') => [
 ]
 
 /** Starts a pipeline and a problem reporter on a healthy cluster, with these objects added or replaced. */
-function start(objects, options = {}) {
+function start(objects, options = {}, firstPolls = 2) {
   const healthy = [ingressClass('nginx', flags['controller-class']), configMap('settings'), web()]
   const all = new Map([...healthy, ...objects].map((one) => [`${one.kind} ${one.metadata.name}`, one]))
-  const snapshot = snapshotOf([...all.values()])
+  let snapshot = snapshotOf([...all.values()])
   const slices = new Map([['shop/web', [endpointSlice('shop/web', ['10.244.0.5'])]]])
   const gateway = snapshot.gateways && { controllerName: 'kubewire/ingress-ts', shared: ['*'] }
   const pipeline = new Pipeline(
@@ -78,8 +78,12 @@ function start(objects, options = {}) {
     slices.set(key, [endpointSlice(key, addresses)])
     pipeline.markChanged({ kind: 'endpointSlices', key })
   }
-  pass(2)
-  return { lines, events, pass, setEndpoints }
+  const add = (added) => {
+    snapshot = snapshotOf([...all.values(), added])
+    pipeline.markChanged({ kind: 'kinds', key: '' })
+  }
+  pass(firstPolls)
+  return { lines, events, pass, setEndpoints, add }
 }
 
 const tcp = { tcpServices: 'shop/tcp' }
@@ -266,4 +270,86 @@ it('summarizes the log lines of 300 Services without endpoints, and still logs a
   expect(lines).toHaveLength(22)
   expect(lines.at(-1)).toMatch(/^W more Services have no ready endpoint.*"count":280,"examples":"Service shop\/app/)
   expect(lines.join()).toContain('has no port "81"')
+})
+
+const snippetsAllowed = configMap('settings', {
+  'allow-snippet-annotations': 'true',
+  'annotations-risk-level': 'Critical',
+})
+const moved = { 'permanent-redirect': 'https://new.example.org' }
+const notFound = ['Ingress a BackendNotFound']
+
+it.each([
+  [moved, []],
+  [{ 'temporal-redirect': 'https://new.example.org' }, []],
+  [{ 'rewrite-target': 'https://new.example.org/' }, []],
+  [{ 'configuration-snippet': 'return 410;' }, []],
+  [{ 'configuration-snippet': 'rewrite ^/(.*)$ /new/$1 permanent;' }, []],
+  [{ 'server-snippet': 'return 301 https://new.example.org;' }, []],
+  [{ 'app-root': '/app' }, notFound],
+  [{ 'configuration-snippet': 'if ($arg_old) { return 410; }' }, notFound],
+  [{ 'configuration-snippet': 'if ($arg_new) { break; } return 410;' }, notFound],
+  [{ 'configuration-snippet': 'rewrite ^/$ /new permanent;' }, notFound],
+])('a placeholder Service or port with %j gets the Events %j', (annotations, events) => {
+  for (const backend of [{ to: 'placeholder' }, { port: 81 }])
+    expect(start([snippetsAllowed, site({ ...backend, annotations })]).events).toEqual(events)
+})
+
+function besideA(options) {
+  const other = site({ name: 'b', ...options })
+  other.spec.rules[0].host = 'a.example.org'
+  return other
+}
+
+it('reports a missing Service that an older redirect of the host names too', () => {
+  const api = besideA({ to: 'wbe' })
+  api.spec.rules[0].http.paths[0].path = '/api'
+  expect(start([site({ to: 'wbe', annotations: moved }), api]).events).toEqual(['Ingress b BackendNotFound'])
+})
+
+it.each(['idle', 'wbe'])('states no status for the Service %s of a canary, or beside a default-backend', (to) => {
+  const canary = [site(), besideA({ to, annotations: { canary: 'true' } })]
+  for (const objects of [canary, [site({ to, annotations: { 'default-backend': 'web' } })]])
+    expect(start([web('idle'), ...objects]).lines).toEqual([expect.not.stringContaining('503')])
+})
+
+function routeWith(rule) {
+  const objects = routeTo('web', 80)
+  Object.assign(objects.at(-1).spec.rules[0], rule)
+  return objects
+}
+
+const filtered = routeWith({
+  filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'login' } }],
+})
+const login = { 'auth-type': 'basic', 'auth-secret': 'users' }
+const users = object('v1', 'Secret', 'users', { data: { auth: btoa('ann:{PLAIN}secret') } })
+const grant = object(gatewayApi, 'ReferenceGrant', 'shop', {
+  metadata: { namespace: 'data', name: 'shop' },
+  spec: {
+    from: [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', namespace: 'shop' }],
+    to: [{ group: '', kind: 'Service' }],
+  },
+})
+
+it('does not suggest a Service for the missing ConfigMap of an ExtensionRef', () => {
+  expect(start(filtered).lines).toEqual([expect.stringMatching(/ConfigMap shop\/login.*"fix":"(?!.*Service)/)])
+})
+
+it.each([
+  ["an Ingress's Secret", [site({ annotations: login })], users],
+  ["an ExtensionRef's Secret", [...filtered, configMap('login', login)], users],
+  [
+    'a ReferenceGrant',
+    [service('data/db'), ...routeWith({ backendRefs: [{ namespace: 'data', name: 'db', port: 80 }] })],
+    grant,
+  ],
+])('records an Event for %s only if it is more than one poll late', (_, objects, late) => {
+  const counts = [1, 2].map((polls) => {
+    const { events, add, pass } = start(objects, {}, polls)
+    add(late)
+    pass(3)
+    return events.length
+  })
+  expect(counts).toEqual([0, 1])
 })

@@ -9,7 +9,15 @@ export function isRejectedSetting({ code, severity }: Problem): boolean {
   return code === 'NGX_SETTING_VALUE' || (code === 'NGX_SETTING_UNAVAILABLE' && severity === 'error')
 }
 
-export function isMissingBackend({ code, reason }: Problem): boolean {
+/**
+ * Reports whether the problem may end when another object arrives, such as a Service, Secret or ReferenceGrant. Nearly
+ * every condition of a Gateway API object depends on others.
+ */
+export function mayAwaitObject({ code, missing }: Problem): boolean {
+  return code === 'NGX_BACKEND' || code === 'NGX_GATEWAY' || missing !== undefined
+}
+
+function isMissingBackend({ code, reason }: Problem): boolean {
   return code === 'NGX_BACKEND' || reason === 'BackendNotFound'
 }
 
@@ -27,7 +35,7 @@ export function levelOf({ severity, reason }: Problem): 'info' | 'warn' | 'error
  * is not rate-limited.
  */
 export function summaryMessageOf(problem: Problem): string | undefined {
-  if (isMissingBackend(problem)) return 'more backends name a Service or port that does not exist'
+  if (isMissingBackend(problem)) return 'more backends or filters name an object or port that does not exist'
   if (problem.code === 'NGX_NO_ENDPOINTS') return 'more Services have no ready endpoint'
   if (problem.reason === 'OtherController') return 'more Ingresses belong to another controller'
   return problem.code === 'NGX_INGRESS_NOT_SELECTED' ? 'more Ingresses are ignored because of their class' : undefined

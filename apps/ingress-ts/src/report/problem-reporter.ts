@@ -8,19 +8,19 @@ import { addedEntries, type Pipeline } from '@kubewire/nginx-gen/internal'
 import { findInvolvedObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
 import { createLogLimiter } from './log-limiter.ts'
-import { eventReason, isMissingBackend, levelOf, summaryMessageOf } from './problem-classes.ts'
+import { eventReason, levelOf, mayAwaitObject, summaryMessageOf } from './problem-classes.ts'
 import { explainRejections } from './rejections.ts'
 import { suggestFix } from './suggest-fix.ts'
 
 export interface ProblemReporter {
   /**
-   * Reports the new problems of a configuration that nginx has accepted. Those about missing backends are deferred to
+   * Reports the new problems of a configuration that nginx has accepted. Those about missing objects are deferred to
    * `reportDeferredProblems`.
    */
   reportNewProblems(problems: readonly Problem[]): void
   /**
    * Reports the deferred problems that were already known at the previous call and still exist. These are missing
-   * backends, and warnings about the cluster's state, such as a Service without endpoints.
+   * objects, and warnings about the cluster's state, such as a Service without endpoints.
    */
   reportDeferredProblems(): void
 }
@@ -61,17 +61,18 @@ export function createProblemReporter(
   }
   return {
     reportNewProblems: (problems) => {
-      for (const problem of problems) if (isMissingBackend(problem)) newlyDeferred.push(problem)
-      const others = problems.filter((problem) => !isMissingBackend(problem))
+      for (const problem of problems) if (mayAwaitObject(problem)) newlyDeferred.push(problem)
+      const others = problems.filter((problem) => !mayAwaitObject(problem))
       // For a rejected Ingress, `explainRejections` adds what is served instead, such as its last accepted version.
       for (const problem of explainRejections(others, pipeline)) report(problem)
     },
     reportDeferredProblems: () => {
-      for (const problem of dueAtNextPoll) {
+      const remaining = dueAtNextPoll.filter((problem) => {
         const key = printProblem(problem)
         // Report the problem only if it still exists. `getAllUntracked` returns a table's current values for a key.
-        if (configProblems.getAllUntracked(key).length + diagnostics.getAllUntracked(key).length > 0) report(problem)
-      }
+        return configProblems.getAllUntracked(key).length + diagnostics.getAllUntracked(key).length > 0
+      })
+      for (const problem of explainRejections(remaining, pipeline)) report(problem)
       // `addedEntries` returns the table's entries that are new since its last `commit`.
       dueAtNextPoll = [...newlyDeferred, ...addedEntries(diagnostics).map(([, problem]) => problem)]
       newlyDeferred = []

@@ -13,7 +13,7 @@ import type { IngressFlags } from '@kubewire/nginx-gen'
  * - `code`: the general category of the problem.
  */
 export function suggestFix(
-  { code, reason, missing, needsSetting }: Problem,
+  { code, reason, missing, needsSetting, path }: Problem,
   flags: Pick<IngressFlags, 'controller-class' | 'ingress-class'>,
 ): string | undefined {
   if (missing !== undefined) return `create ${printRef(missing)}, or correct the name`
@@ -33,7 +33,9 @@ export function suggestFix(
     ExternalNameDisabled: 'use another type of Service, or remove --disable-svc-external-name',
     // A flag names a ConfigMap outside `--watch-namespace`.
     Unwatched: 'move the ConfigMap into the watched namespace',
-    BackendNotFound: 'create the Service with that port, or correct the backendRef',
+    BackendNotFound: path.endsWith('.filters')
+      ? 'create what the filter refers to, or correct the reference'
+      : 'create the Service with that port, or correct the backendRef',
     RefNotPermitted: 'create a ReferenceGrant in the namespace of the referenced object',
   }
   const byCode: Record<string, string> = {

@@ -18,6 +18,7 @@ import type { Backend } from '../../read/model/backend.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { StreamService } from '../../read/model/stream.ts'
 import { externalNameTargetsOf } from '../../read/translate/backend-endpoints.ts'
+import { needsNoBackend } from '../../read/translate/backend-use.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { findServicePort } from '../../read/translate/endpoints.ts'
 import { portText } from '../../read/translate/rule-parts.ts'
@@ -65,17 +66,15 @@ export function diagnoseIngressClass(ingress: Ingress, { snapshot, options }: Di
 }
 
 /** Returns a warning for each backend of an Ingress that refers to a port which its Service does not have. */
-export function diagnoseServicePorts(
-  { backendRefs, namespace, ref }: ParsedIngress,
-  { snapshot }: DiagnosisContext,
-): readonly Problem[] {
+export function diagnoseServicePorts(parsed: ParsedIngress, { snapshot }: DiagnosisContext): readonly Problem[] {
+  const { backendRefs, namespace, ref } = parsed
   return backendRefs.flatMap(({ backend, field }) => {
     const serviceName = backend.service?.name ?? ''
     const service = snapshot.services.get(serviceName, namespace)
-    if (service === undefined || hasPort(service, portText(backend))) return []
+    if (service === undefined || hasPort(service, portText(backend)) || needsNoBackend(parsed)) return []
     const ports = (service.spec?.ports ?? []).map(({ port, name }) => (name ? `${port} (${name})` : port))
     const message = `Service ${namespace}/${serviceName} has no port ${quoteFound(portText(backend))}, only ${ports.join(', ') || 'none'}`
-    return { ...warning('NGX_BACKEND', ref, field, message, 'its requests fail'), reason: 'UnknownPort' }
+    return { ...warning('NGX_BACKEND', ref, field, message, 'no request can reach that port'), reason: 'UnknownPort' }
   })
 }
 
@@ -98,7 +97,8 @@ export function diagnoseEndpoints(
   const isExternalName = service.spec?.type === 'ExternalName'
   if (endpoints.length > 0 && !isExternalName) return []
   if (ingress !== undefined && !hasPort(service, port)) return []
-  const fallback = `${ingress === undefined ? 'its requests' : `requests to Ingress ${ingress}`} are answered 503`
+  // The status is not known here: a redirect, a main backend or a `default-backend` may answer instead.
+  const fallback = `no request${ingress === undefined ? '' : ` for Ingress ${ingress}`} can reach it`
   if (!isExternalName) return [noReadyEndpoint(ref, port, fallback)]
   const externalNameWarning = (path: string, message: string, reason: string): readonly Problem[] => [
     { ...warning('NGX_NO_ENDPOINTS', ref, path, message, fallback), reason },

@@ -72,6 +72,8 @@ export interface Backend {
    * `port`, because a route's port number must never match a `targetPort`.
    */
   readonly servicePort?: ServicePort
+  /** Set by `service-upstream`. It has no effect if the Service has no cluster IP. */
+  readonly usesClusterIp?: boolean
   readonly endpoints: readonly BackendEndpoint[]
   readonly balancing: Balancing
   readonly affinity: CookieAffinity | undefined

@@ -18,6 +18,7 @@ import { type Backend, type BackendEndpoint, defaultBackendName } from '../model
 import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { addAuthBackends } from './auth-backends.ts'
 import { clusterIpEndpoints, firstPortEndpoints, serviceEndpoints } from './backend-endpoints.ts'
+import { describeMissingBackend, needsNoBackend } from './backend-use.ts'
 import type { BackendDraft, ParsedIngress, ReadContext } from './drafts.ts'
 import type { EndpointSliceLookup } from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
@@ -36,6 +37,7 @@ export function collectBackends(
   const drafts = new Map<string, BackendDraft>()
   drafts.set(defaultBackendName, { ...globalDefault, affinityMode: undefined, alternatives: [], isCanaryOnly: false })
   const ownerByBackendName = defaultBackendOwners(ingresses)
+  const reportIfMissing = createMissingServiceReporter(problems)
   for (const parsed of ingresses) {
     for (const { backend, field: referenceField, name } of parsed.backendRefs) {
       if (name === undefined) {
@@ -48,9 +50,11 @@ export function collectBackends(
         // These are cases 1 to 3 of the file header. `parsed` is the oldest user, because no draft exists yet.
         const settingsSource = defaultBackendOwner ?? findNonCanaryIngress(parsed, name, ingresses) ?? parsed
         const field = defaultBackendOwner === undefined ? referenceField : defaultBackendField
-        draft = buildBackendDraft(name, backend, settingsSource, context, endpointSlicesOf, field, problems)
+        draft = buildBackendDraft(name, backend, settingsSource, context, endpointSlicesOf, field)
         drafts.set(name, draft)
+        reportIfMissing(draft, backend, settingsSource, field)
       }
+      reportIfMissing(draft, backend, parsed, referenceField)
       // The first canary that uses the backend supplies its canary rules (header, cookie and weight), unless another
       // Ingress defines the backend through `spec.defaultBackend`.
       const isDefaultOfOther = defaultBackendOwner !== undefined && defaultBackendOwner !== parsed
@@ -59,6 +63,23 @@ export function collectBackends(
   }
   addAuthBackends(ingresses, context, drafts)
   return drafts
+}
+
+/** Reports a backend's missing Service once, for the first user that needs it. */
+function createMissingServiceReporter(
+  problems: Problem[],
+): (draft: BackendDraft, backend: IngressBackend, user: ParsedIngress, field: string) => void {
+  const reported = new Set<BackendDraft>()
+  return (draft, backend, user, field) => {
+    if (draft.service !== undefined || draft.name === defaultBackendName || reported.has(draft) || needsNoBackend(user))
+      return
+    reported.add(draft)
+    const missing = { kind: 'Service', namespace: user.namespace, name: backend.service?.name ?? '' }
+    problems.push({
+      ...backendProblem(user, field, 'the Service does not exist', describeMissingBackend(user)),
+      missing,
+    })
+  }
 }
 
 /**
@@ -110,7 +131,7 @@ function hasPath(parsed: ParsedIngress, host: string, path: string): boolean {
 
 const refOfService = memoizeByIdentity((service: Service) => refOf(service, 'Service'))
 
-/** Builds a backend with the settings of `settingsSource`. Problems point to the `field` of that Ingress. */
+/** Builds a backend with the settings of `settingsSource`. `field` is where that Ingress refers to it. */
 function buildBackendDraft(
   name: string,
   backend: IngressBackend,
@@ -118,19 +139,12 @@ function buildBackendDraft(
   context: ReadContext,
   endpointSlicesOf: EndpointSliceLookup,
   field: string,
-  problems: Problem[],
 ): BackendDraft {
   const service = context.snapshot.services.get(backend.service?.name ?? '', settingsSource.namespace)
   const balancingSettings = featureOf(settingsSource.features, balancing)
   const port = portText(backend)
   let endpoints: readonly BackendEndpoint[] = []
-  if (service === undefined) {
-    const missing = { kind: 'Service', namespace: settingsSource.namespace, name: backend.service?.name ?? '' }
-    problems.push({
-      ...backendProblem(settingsSource, field, 'the Service does not exist', 'its requests are answered 503'),
-      missing,
-    })
-  } else {
+  if (service !== undefined) {
     const clusterIp = balancingSettings.usesClusterIp ? clusterIpEndpoints(service, port) : undefined
     endpoints = clusterIp ?? serviceEndpoints(service, port, endpointSlicesOf, context.options)
   }
@@ -139,6 +153,7 @@ function buildBackendDraft(
     service: service === undefined ? undefined : refOfService(service),
     port,
     endpoints,
+    ...(balancingSettings.usesClusterIp && { usesClusterIp: true }),
     balancing: balancingSettings.balancing,
     affinity: undefined,
     affinityMode: undefined,
@@ -157,6 +172,7 @@ export function finishBackend(draft: BackendDraft): Backend {
     service: draft.service,
     port: draft.port,
     endpoints: draft.endpoints,
+    ...(draft.usesClusterIp && { usesClusterIp: true }),
     balancing: draft.balancing,
     affinity: affinity === undefined ? undefined : { ...affinity, mode: affinityMode ?? 'balanced' },
     canary: draft.canary,
