@@ -404,3 +404,33 @@ it('does not excuse a lost password beside an auth-url without a path', () => {
   )
   expect(different.some(({ intended }) => intended === undefined)).toBe(true)
 })
+
+const grpcSite = (more = '') =>
+  site(`grpc_connect_timeout 5s; ${more}`)
+    .replaceAll('proxy_set_header', 'grpc_set_header')
+    .replace('proxy_pass http', 'grpc_pass grpc')
+const grpc = { 'backend-protocol': 'GRPC' }
+
+it.each([
+  ['grpc_set_header connection is corrected', grpcSite(), grpc],
+  ['grpc_buffer_size is corrected', grpcSite(), { ...grpc, 'proxy-buffer-size': '16k' }],
+  ['grpc_buffer_size differs', grpcSite('grpc_buffer_size 64k;'), { ...grpc, 'proxy-buffer-size': '16k' }],
+  ['client_body_timeout is corrected', grpcSite('grpc_read_timeout 300s;'), { ...grpc, 'proxy-read-timeout': '300' }],
+  ['client_body_timeout differs', grpcSite('client_body_timeout 300s;'), grpc],
+  [
+    'fastcgi_read_timeout is corrected',
+    site().replace('proxy_pass http://', 'fastcgi_pass '),
+    { 'backend-protocol': 'FCGI', 'proxy-read-timeout': '300' },
+  ],
+  [
+    'error_page 404 is corrected',
+    site('proxy_intercept_errors on; error_page 404 = @custom_upstream-default-backend_404;'),
+    { 'custom-http-errors': '404', 'enable-cors': 'true' },
+  ],
+])('reports "%s", and labels only a correction as intended', (cause, servers, annotations) => {
+  const { different } = compare(servers, objects(annotations))
+  expect(different.map((one) => [one.cause, one.intended !== undefined])).toContainEqual([
+    cause,
+    cause.endsWith('corrected'),
+  ])
+})

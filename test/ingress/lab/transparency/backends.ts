@@ -14,7 +14,7 @@ import { addresses } from '../addresses.ts'
 import { ask, until } from '../lab.ts'
 
 /** `finishEvents` ends the open event stream. `uploads` has the size of the latest body for each URL. */
-export const application = { finishEvents: () => {}, uploads: new Map() }
+export const application = { finishEvents: () => {}, uploads: new Map(), crashes: 0 }
 
 const connectionIds = new WeakMap()
 let connectionCount = 0
@@ -25,6 +25,10 @@ async function serve(request, response) {
   if (!connectionIds.has(connection)) connectionIds.set(connection, ++connectionCount)
   response.setHeader('x-connection', connectionIds.get(connection))
   response.setHeader('x-protocol', `${request.httpVersionMajor === 2 ? 'grpc' : 'http'}${socket.encrypted ? 's' : ''}`)
+  if (url === '/crash') {
+    application.crashes++
+    return socket.destroy()
+  }
   if (url === '/events') {
     application.finishEvents = () => response.end('data: last\n\n')
     return response.writeHead(200, { 'content-type': 'text/event-stream' }).write('data: first\n\n')

@@ -83,7 +83,7 @@ export function sendHttp2(to, { parts = [], method = parts.length ? 'POST' : 'GE
 }
 
 /** A bidirectional stream that sends each message only after the reply to the previous one. */
-export function streamGrpc(to, { quietMs = 0 } = {}) {
+export function streamGrpc(to) {
   const messages = ['\0\0\0\0\x01a', '\0\0\0\0\x01b']
   const headers = {
     ':method': 'POST',
@@ -91,8 +91,7 @@ export function streamGrpc(to, { quietMs = 0 } = {}) {
     'content-type': 'application/grpc',
     te: 'trailers',
   }
-  const sendNext = async (stream) => {
-    if (messages.length === 1) await sleep(quietMs)
+  const sendNext = (stream) => {
     if (messages.length > 0) stream.write(messages.shift())
     else stream.end()
   }

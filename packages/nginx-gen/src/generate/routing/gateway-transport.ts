@@ -10,7 +10,7 @@ import { type ConfigNode, type Directive, directive, type LuaBlock, lua } from '
 import { proxy } from '../../read/annotations/proxy.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
 import { type CompressionSettings, renderCompressionOverride } from '../../read/config-map/compression.ts'
-import type { Settings } from '../../read/config-map/registry.ts'
+import { settings as definitions, type Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
@@ -115,11 +115,15 @@ function renderProxyPass(
   }
   // Otherwise Lua would change the underscores in a response header's name to hyphens.
   if (hasAction) body.push(directive('lua_transform_underscores_in_response_headers', 'off'))
-  if (isHttp2 && hasDefaultBuffers(features, render)) body.push(directive('grpc_buffer_size', responseHeaderBufferSize))
   // In a bidirectional gRPC stream, the request body may be idle for as long as the response. A rule with its own
   // timeouts or retries leaves those to Lua, so nginx's limit is then a whole day.
   if (isHttp2 && !render.model.settings['location-snippet'].includes('client_body_timeout'))
-    body.push(directive('client_body_timeout', luaControlsAttempts ? '1d' : `${readTimeout}s`))
+    body.push(
+      directive(
+        'client_body_timeout',
+        luaControlsAttempts ? '1d' : `${streamBodySeconds(readTimeout, render.model.settings)}s`,
+      ),
+    )
   if (tls !== undefined) body.push(...renderBackendTls(module, tls, render))
 
   const pool = renderUpstreamPool(module, tls, render)
@@ -130,6 +134,11 @@ function renderProxyPass(
   const uri = hasAction && !isHttp2 ? '$gateway_target' : ''
   body.push(directive(`${module}_pass`, `${scheme}://${pool.name}${uri}`))
   return { body, http: [pool.node] }
+}
+
+/** `client-body-timeout` counts only if it was raised, so that its default does not outlast a short read timeout. */
+function streamBodySeconds(readTimeout: number, { 'client-body-timeout': seconds }: Settings): number {
+  return seconds > definitions['client-body-timeout'].fallback ? Math.max(seconds, readTimeout) : readTimeout
 }
 
 /** The size of the buffer for response headers. nginx's default of 4k is too small for large cookies and tokens. */

@@ -8,6 +8,7 @@
 -- - `timeouts`: the connect, send and read timeouts in seconds, if they differ from those in nginx.conf
 -- - `action`: the filters and timeouts of the Gateway API rule, if there is one
 -- - `retries`: the retries that are left. If nil, nginx enforces proxy_next_upstream_tries itself.
+-- - `at_tries_limit`: set once nginx has allowed all the attempts of proxy_next_upstream_tries
 -- - `deadline`, `timed_out`, `awaits_upgrade`: set here for gateway_action.lua, which ends a late response
 
 local affinity = require("kubewire.affinity")
@@ -21,6 +22,9 @@ local no_action = {}
 -- The hard limit on attempts, whatever the configuration allows. When connections fail immediately, the worker serves
 -- nothing else until the last attempt.
 local max_tries = 32
+
+-- NGX_BUSY: nginx logs "no live upstreams" and answers 502.
+local no_live_upstreams = -3
 
 -- Adds the previous attempt's endpoint to the request's set of failed endpoint keys, if that attempt failed. Returns
 -- the set, or nil if no attempt has failed.
@@ -132,9 +136,17 @@ local function use_next_endpoint(backend, ctx)
     end
   end
   ctx.kubewire_tries = (ctx.kubewire_tries or 0) + 1
+  -- nginx does not count an attempt that failed on a reused connection.
+  if ctx.kubewire_tries > max_tries then
+    return ngx.exit(no_live_upstreams)
+  end
   local rule_allows_retry = not retries or retries > 0
-  if ctx.kubewire_tries < max_tries and rule_allows_retry then
-    ngx_balancer.set_more_tries(1)
+  -- After such attempts, a call beyond the limit makes nginx's counter wrap around (ingress-nginx issue 9332).
+  if ctx.kubewire_tries < max_tries and rule_allows_retry and not ctx.kubewire_at_tries_limit then
+    local _, limit_warning = ngx_balancer.set_more_tries(1)
+    if limit_warning then
+      ctx.kubewire_at_tries_limit = true
+    end
   end
   -- `dialled` is the endpoint's address, in brackets if it is IPv6.
   local ok, err = ngx_balancer.set_current_peer(peer.dialled, peer.port)

@@ -90,11 +90,12 @@ const serviceUpstream = defineAnnotation({
   fallback: 'the ConfigMap value (false) if absent; false if invalid',
   summary: 'sends requests to the cluster IP instead of the endpoints',
   tier: 1,
+  gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
 })
 
 /**
  * Combines the annotations above into one Ingress's settings. `upstream-hash-by` takes precedence over `load-balance`.
- * They have no Gateway API equivalent, and add no `protections` (access controls or limits).
+ * They add no `protections` (access controls or limits).
  */
 export const balancing: BuiltInFamily<BalancingSettings> = {
   name: 'balancing',

@@ -2,13 +2,16 @@
 // name a substitute Service, which answers when the Ingress's backend has no endpoints and serves the pages for chosen
 // error codes. A later step, "translation" (read/translate/default-backend.ts), resolves that Service to a backend.
 
-import { directive, literal, word } from '../../language/syntax/node.ts'
+import { type ConfigNode, directive, literal, word } from '../../language/syntax/node.ts'
 import type { ValueParser } from '../../language/values/value-parser.ts'
 import { flag, textMatching } from '../../language/values/values.ts'
-import { defineAnnotation } from '../model/annotation.ts'
+import { defineAnnotation, featureOf, type RenderContext } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { at, inServer, markPerRoute, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
+import { snippetsHaveDirective } from './as-data.ts'
+import { cors } from './cors.ts'
+import { renderCors } from './cors-render.ts'
 import { errorLocationName, renderErrorLocation } from './error-pages.ts'
 
 /** The name prefix of backends that substitute for a backend without endpoints. */
@@ -118,7 +121,8 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
       keepsUpstreamErrors: read(disableProxyInterceptErrors) ?? false,
     }
   },
-  render: (value, { location, settings, options }) => {
+  render: (value, context) => {
+    const { location } = context
     const placed: PlacedOutput[] = []
     const backend = value.backend ?? defaultBackendName
     if (value.isStandby) {
@@ -137,16 +141,28 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
     }
     const codes = value.codes ?? []
     if (codes.length === 0) return placed
+    const corsNodes = renderErrorPageCors(context)
     placed.push(
       at(
         'errors',
         ...(value.keepsUpstreamErrors ? [] : [directive('proxy_intercept_errors', 'on')]),
-        ...codes.map((code) => directive('error_page', code, '=', errorLocationName(backend, code))),
+        ...codes.map((code) => directive('error_page', code, '=', errorLocationName(backend, code, corsNodes))),
       ),
-      ...codes.map((code) => inServer(renderErrorLocation(backend, code, { settings, options }))),
+      ...codes.map((code) => inServer(renderErrorLocation(backend, code, context, corsNodes))),
     )
     return placed
   },
+}
+
+/**
+ * A script can read an error page only if that has the CORS headers too (ingress-nginx issue 9009). They change the
+ * name of the error location, so they are omitted if a snippet may refer to it.
+ */
+function renderErrorPageCors(context: RenderContext): readonly ConfigNode[] {
+  const policy = featureOf(context.location.features, cors)
+  return policy === undefined || snippetsHaveDirective(context, /^(?:error_page|try_files)$/)
+    ? []
+    : renderCors(policy, context).location
 }
 
 /** The request headers that tell a substitute backend which Service it answers for. */

@@ -6,6 +6,7 @@
 import {
   type Block,
   block,
+  type ConfigNode,
   type Directive,
   directive,
   literal,
@@ -17,12 +18,13 @@ import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { hasLua } from '../flags/form.ts'
 import { defaultBackendName } from '../model/backend.ts'
+import { hashWithoutRouteValues } from './as-data.ts'
 import { luaLoopProtectionHook } from './lua-directives.ts'
 import { renderModsecurityOptOut } from './modsecurity.ts'
 
-/** Returns the name of the error location for one backend and status code. */
-export function errorLocationName(backend: string, code: number): TextArgument {
-  return literal(`@custom_${backend}_${code}`)
+/** Returns the name of the error location for one backend, status code and list of CORS directives. */
+export function errorLocationName(backend: string, code: number, cors: readonly ConfigNode[] = []): TextArgument {
+  return literal(`@custom_${backend}_${code}${cors.length === 0 ? '' : `_cors_${hashWithoutRouteValues(cors)}`}`)
 }
 
 /** Renders the error location for one backend and status code. Every server that refers to it must contain it. */
@@ -30,10 +32,11 @@ export function renderErrorLocation(
   backend: string,
   code: number,
   { settings, options }: { readonly settings: Settings; readonly options: ControllerOptions },
+  cors: readonly ConfigNode[] = [],
 ): Block {
   return block(
     'location',
-    [errorLocationName(backend, code)],
+    [errorLocationName(backend, code, cors)],
     [
       directive('internal'),
       // Keeps ModSecurity from inspecting the request a second time.
@@ -48,6 +51,7 @@ export function renderErrorLocation(
         ? [directive('proxy_pass_request_body', 'off'), directive('proxy_set_header', 'Content-Length', literal(''))]
         : []),
       directive('set', '$proxy_upstream_name', literal(backend)),
+      ...cors,
       directive('rewrite', regex('(.*)'), '/', 'break'),
       // The Lua balancer finds the backend in `$proxy_upstream_name`. Without Lua, an `upstream` block has that name.
       directive('proxy_pass', hasLua(options) ? 'http://upstream_balancer' : 'http://$proxy_upstream_name'),

@@ -4,12 +4,13 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { hostWithVariables, onOff, textMatching } from '../../language/values/values.ts'
+import { bytesOf, hostWithVariables, onOff, textMatching } from '../../language/values/values.ts'
 import { renderSubrequest, whyForbiddenUrl } from '../destinations/subrequest.ts'
-import { defineAnnotation } from '../model/annotation.ts'
+import { defineAnnotation, featureOf } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { at, inHttp, inServer } from '../model/placed-output.ts'
 import { luaLoopProtectionHook } from './lua-directives.ts'
+import { proxy } from './proxy.ts'
 import { requireKnownVariables } from './variables.ts'
 
 /** The URL and Host header of mirrored requests, and whether they include the body. */
@@ -101,8 +102,11 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
       { purpose: 'mirror', url, sniHost: hostOf(url), headerValues: [host], skipsDestinationPolicy: false },
       context,
     )
+    // The mirrored location has checked the size. The subrequest would check it again, against nginx's default.
+    const maxBodyBytes = bytesOf(featureOf(context.location.features, proxy).bodySize)
+    const takesLargeBodies = maxBodyBytes === 0 || maxBodyBytes > bytesOf('1m')
     // Locations with equal settings share one internal location.
-    const path = `/_mirror-${hashText(JSON.stringify(value))}`
+    const path = `/_mirror-${hashText(JSON.stringify(value))}${takesLargeBodies ? '-large' : ''}`
     return [
       // These two directives go into the Ingress path's own location, in the section named `variables`.
       at('variables', directive('mirror', path), directive('mirror_request_body', value.withBody ? 'on' : 'off')),
@@ -113,6 +117,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
           ['=', literal(path)],
           [
             directive('internal'),
+            ...(takesLargeBodies ? [directive('client_max_body_size', 0)] : []),
             ...luaLoopProtectionHook('mirror', context.options),
             ...(value.withBody ? [] : [directive('proxy_pass_request_body', 'off')]),
             directive('proxy_set_header', 'Host', interpolated(value.host)),

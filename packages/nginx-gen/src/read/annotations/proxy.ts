@@ -35,6 +35,7 @@ import { at } from '../model/placed-output.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { canUseRouteData } from './as-data.ts'
 import { backendProtocolFamily } from './backend-protocol.ts'
+import { renderProtocolLimits } from './protocol-limits.ts'
 import {
   type ProxyAnnotations,
   renderGrpcTimeouts,
@@ -170,16 +171,18 @@ const nextUpstreamTries = defineAnnotation({
   }),
   gatewayApi: 'HTTPRoute: retry',
 })
-const redirectFrom = proxyAnnotation(
-  'proxy-redirect-from',
-  url,
-  'text to replace in Location and Refresh headers of the backend',
-  { tier: 2, risk: 'Medium' },
+const redirectFrom = withExtensionRef(
+  proxyAnnotation('proxy-redirect-from', url, 'text to replace in Location and Refresh headers of the backend', {
+    tier: 2,
+    risk: 'Medium',
+  }),
 )
-const redirectTo = proxyAnnotation('proxy-redirect-to', url, 'replacement for proxy-redirect-from', {
-  tier: 2,
-  risk: 'Medium',
-})
+const redirectTo = withExtensionRef(
+  proxyAnnotation('proxy-redirect-to', url, 'replacement for proxy-redirect-from', {
+    tier: 2,
+    risk: 'Medium',
+  }),
+)
 
 /**
  * The family (group of related annotations) for proxy settings. `resolve` computes the settings of an Ingress, and
@@ -252,6 +255,8 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
     return [
       at('body', ...renderRequestBodySizes(value)),
       at('proxy', ...renderProxy(value), ...(isGrpc ? renderGrpcTimeouts(value) : [])),
+      // Unlike `proxy`, this section is never moved to the `http` block, where it would affect every protocol.
+      at('pass', ...renderProtocolLimits(resolved, context)),
       at(
         'after-pass',
         ...renderProxyRedirect(value, featureOf(location.features, backendProtocolFamily), hasLua(options)),

@@ -7,6 +7,7 @@ import { directive, interpolated, regex } from '../../language/syntax/node.ts'
 import { isValidPcre } from '../../language/values/compiles.ts'
 import { flag, pathWithCaptures, textMatching } from '../../language/values/values.ts'
 import { defineAnnotation, type ResolveContext } from '../model/annotation.ts'
+import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import {
   at,
@@ -126,6 +127,8 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     }
     const path = location.route.match === 'regex' ? location.route.path : location.route.rulePath
     if (value.target === undefined || value.target === path) return placed
+    // The location for unmatched paths has no capture groups, and nginx answers 500 to an empty URI.
+    if (location.route.backend === defaultBackendName && /^(?:\$[1-9])+$/.test(value.target)) return placed
     placed.push(...renderRewrite(path, value.target, value.forwardedPrefix))
     return placed
   },
