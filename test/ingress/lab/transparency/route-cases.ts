@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
-import type { Lab } from '../lab.ts'
-import { configMap, route } from '../objects.ts'
+import { get, type Lab } from '../lab.ts'
+import { addresses, configMap, route, service } from '../objects.ts'
 import { openWebSocket, sendHttp1, viaNginx } from './clients.ts'
 import { extensionRef } from './compare.ts'
 
@@ -15,6 +15,46 @@ function routeWith(name, data, rule = {}, to = 'app') {
 }
 
 export const routeCases = {
+  'only the rule with service-upstream goes to the cluster IP': async (lab: Lab) => {
+    // The tenant's backend stands in for the service proxy.
+    const [meshed, slice] = service('victim', 'meshed', [addresses.victim])
+    meshed.spec = { clusterIP: addresses.tenant, ports: [{ port: 8080 }] }
+    const backendRefs = [{ name: 'meshed', port: 8080 }]
+    const on = (value) => ({ matches: [{ path: { value } }], filters: [extensionRef('mesh')] })
+    const rules = [{ backendRefs }, { backendRefs, ...on('/mesh') }, ruleTo('web', on('/headless'))]
+    lab.configure({ 'service-upstream': 'true' })
+    lab.apply(
+      meshed,
+      slice,
+      configMap('victim', 'mesh', { 'service-upstream': 'true' }),
+      route('victim', 'mesh', { rules }),
+    )
+    await lab.synced()
+    const responses = await Promise.all(['/', '/mesh', '/headless'].map((path) => get('mesh.victim.test', path)))
+    assert.deepEqual(responses, ['200 victim', '200 tenant', '200 victim'])
+  },
+
+  'only a rule with proxy-redirect-from and proxy-redirect-to rewrites Location': async (lab: Lab) => {
+    const data = { 'proxy-redirect-from': 'http://pod.internal/', 'proxy-redirect-to': 'https://shop.test/' }
+    const timeouts = { request: '30s' }
+    lab.configure(data)
+    lab.apply(
+      ...routeWith('public', data),
+      ...routeWith('timed', data, { timeouts }),
+      ...routeWith('default', { 'proxy-redirect-from': 'default' }, { timeouts }),
+      ...routeWith('unset'),
+    )
+    await lab.synced()
+    const hosts = {
+      public: 'https://shop.test',
+      timed: 'https://shop.test',
+      default: 'http://pod.internal',
+      unset: 'http://pod.internal',
+    }
+    for (const [name, origin] of Object.entries(hosts))
+      assert.equal((await sendHttp1(viaNginx(name), { path: '/redirect' })).headers.location, `${origin}/next`)
+  },
+
   "a rule's timeout ends a slow request, and only proxy-read-timeout ends a quiet WebSocket": async (lab: Lab) => {
     const timeouts = { request: '700ms' }
     lab.apply(

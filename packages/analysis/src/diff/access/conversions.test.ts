@@ -387,7 +387,7 @@ describe('a diff', () => {
   ])('%s states its limits only if something passes to a route', (_, before, after, isConversion, moved) => {
     const result = compare(before, after)
     expect([result.isMigration, [...result.movedHostSubjects]]).toEqual([isConversion, moved])
-    expect(result.notCompared).toHaveLength(isConversion || moved.length > 0 ? 1 : 0)
+    expect(result.notCompared).toHaveLength(isConversion || moved.length > 0 ? 2 : 0)
   })
 
   it('tells lost protections, then what is not served, then requests, then fields', () => {
@@ -398,5 +398,62 @@ describe('a diff', () => {
       'host web.test',
       'HTTPRoute shop/web',
     ])
+  })
+})
+
+describe('settings whose default differs on a route', () => {
+  const settings = (data) => configMap('ingress-nginx-controller', data)
+  const plainRoute = converted(ruleTo('tea'))
+  const buffered = { 'proxy-request-buffering': 'on' }
+  const streamed = { 'proxy-request-buffering': 'off' }
+  const meshed = { 'service-upstream': 'true' }
+  const headless = service('shop/tea', { clusterIP: 'None' })
+
+  it.each([
+    [buffered, 'proxy-request-buffering: on'],
+    [meshed, 'service-upstream: true'],
+    [
+      { 'proxy-redirect-from': 'http://a/', 'proxy-redirect-to': 'https://b/' },
+      'proxy-redirect: http://a/ to https://b/',
+    ],
+  ])('reports %j, as an annotation or ConfigMap key, unless an ExtensionRef has it', (data, text) => {
+    const services = [[], [service('shop/tea')]]
+    for (const before of [[site(data)], ...services.map((one) => [site(), settings(data), ...one])]) {
+      expect(changes(before, plainRoute)).toMatchObject([{ before: text }])
+      expect(changes(before, guarded(data))).toEqual([])
+    }
+  })
+
+  it.each([
+    ['an Ingress that streams', [site(streamed), settings(buffered)]],
+    ['a ConfigMap that streams', [site(), settings(streamed)]],
+    ['service-upstream to a headless Service', [site(meshed), headless]],
+    ['an Ingress that opts out of service-upstream', [site({ 'service-upstream': 'false' }), settings(meshed)]],
+    ['proxy-redirect-to alone', [site({ 'proxy-redirect-to': 'https://b/' })]],
+    [
+      'HSTS and redirect keys on a host without TLS',
+      [site(), settings({ 'hsts-preload': 'true', 'ssl-redirect': 'true' })],
+    ],
+  ])('reports no change for %s', (_, before) => {
+    expect(changes(before, plainRoute)).toEqual([])
+  })
+
+  it('reports that a body limit makes the route of a streaming Ingress buffer', () => {
+    expect(changes([site(streamed)], guarded({ 'proxy-body-size': '1m' }))).toMatchObject([
+      { after: 'proxy-request-buffering: on' },
+    ])
+  })
+
+  it('reports a configured HSTS header unless a filter sets it', () => {
+    const edge = gateway('shop/edge', [
+      {},
+      { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'tls' }] } },
+    ])
+    const before = (data) => [site({ 'ssl-redirect': 'false' }, { tls: true }), settings(data)]
+    const set = [{ name: 'Strict-Transport-Security', value: 'max-age=60;includeSubdomains' }]
+    const restored = converted(ruleTo('tea', {}, { type: 'ResponseHeaderModifier', responseHeaderModifier: { set } }))
+    expect(changes(before({ 'hsts-max-age': '60' }), [...plainRoute, edge])).toMatchObject([{ after: 'hsts: off' }])
+    expect(changes(before({ 'hsts-max-age': '60' }), [...restored, edge])).toEqual([])
+    expect(changes(before({ hsts: 'false' }), [...plainRoute, edge])).toEqual([])
   })
 })

@@ -3,6 +3,7 @@
 // limit. Its `details` are the headers and settings that do not affect access.
 
 import { type AccessAnswer, type Guard, matchingGuard } from '../evaluate/answer.ts'
+import { movedSettingNames, replacedSettingNames } from '../evaluate/moved-settings.ts'
 import type { DiffFinding } from './diff-finding.ts'
 
 export function involvesGatewayRoute(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolean {
@@ -79,6 +80,9 @@ function hasDetailChanged(name: string, oldAnswer: AccessAnswer, newAnswer: Acce
   if (name === 'TLS Secret')
     return before !== '' && after !== '' && !after.split(',').some((one) => before.split(',').includes(one))
   if (before === after) return false
+  const isMove = Boolean(oldAnswer.rule?.isGatewayApiRoute) !== Boolean(newAnswer.rule?.isGatewayApiRoute)
+  if (movedSettingNames.includes(name)) return isMove && before !== '' && after !== ''
+  if (replacedSettingNames.includes(name)) return !isMove
   // The settings of external authentication are compared only if both sides use it.
   return !name.startsWith('external-auth.') || (usesExternalAuth(oldAnswer) && usesExternalAuth(newAnswer))
 }

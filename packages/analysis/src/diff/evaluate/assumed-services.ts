@@ -12,6 +12,9 @@ import type { Input } from '../../input/input.ts'
  */
 export const unknownPortsLabel = 'kubewire/unknown-ports'
 
+/** The label of every assumed Service. */
+export const assumedLabel = 'kubewire/assumed-service'
+
 /** Returns a placeholder for each Service that an Ingress or route refers to and that neither input contains. */
 export function assumedServices(inputs: readonly Input[]): readonly Service[] {
   const isInAnInput = ({ name, namespace }: ServiceReference): boolean =>
@@ -55,7 +58,11 @@ function placeholderService(key: string, references: readonly ServiceReference[]
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { namespace, name, labels: hasUnknownPorts ? { [unknownPortsLabel]: 'true' } : {} },
+    metadata: {
+      namespace,
+      name,
+      labels: { [assumedLabel]: 'true', ...(hasUnknownPorts && { [unknownPortsLabel]: 'true' }) },
+    },
     spec: { clusterIP: 'None', ports: [...ports.values()] },
   }
 }

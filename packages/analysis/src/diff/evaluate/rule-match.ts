@@ -29,6 +29,8 @@ export interface SimulatedRuleMatch extends Exposure {
   readonly guards: readonly Guard[]
   readonly details: NonNullable<AccessAnswer['details']>
   readonly hasDefaultBodyLimit?: boolean
+  /** The names of an Ingress's annotations, without the controller's prefix. */
+  readonly annotations?: readonly string[]
 }
 
 /** Describes the Ingress rule whose nginx location received the request. `rule` is undefined if there is none. */
@@ -69,6 +71,7 @@ export function ingressMatchOf({ input, model, request }: Simulation, { decision
       'TLS Secret': request.scheme === 'https' ? tls?.secretName : undefined,
       ...certificateDetail(request, server?.clientAuth?.kind === 'verify' && server.clientAuth.passCertificate),
     },
+    annotations,
     hasDefaultBodyLimit: !annotations.includes('proxy-body-size') && model.settings['proxy-body-size'] === '1m',
   }
 }

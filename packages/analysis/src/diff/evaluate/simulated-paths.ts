@@ -20,6 +20,7 @@ import { answerWithoutBackend } from './answer-without-backend.ts'
 import { unknownPortsLabel } from './assumed-services.ts'
 import { printBackend, resolveReachedBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
+import { movedSettings } from './moved-settings.ts'
 import { buildRequestGuards, certificateHeaderGuards, clientAddressGuard } from './protections.ts'
 import { nonDefaultSettings, proxyDetails } from './request-details.ts'
 import { ingressMatchOf, routeMatchOf, type SimulatedRuleMatch, type Simulation } from './rule-match.ts'
@@ -94,7 +95,7 @@ function buildBranchAccessPaths(matchedRequest: MatchedRequest, branch: RequestB
       answer: {
         ...backendAnswer(matchedRequest, trace, service, backend),
         guards,
-        details,
+        details: { ...details, ...movedSettings(matchedRequest, ruleMatch, branch, backend) },
         rule,
         objects: [...objects, service],
       },

@@ -80,6 +80,18 @@ const backendTls = object('gateway.networking.k8s.io/v1 BackendTLSPolicy', 'p', 
 
 it.each([
   ['plain paths', [site(), ...routed], true, []],
+  [
+    'a key that routes ignore',
+    controllerSettings({ 'service-upstream': 'true', 'use-gzip': 'true' }),
+    true,
+    [/routes: service-upstream$/],
+  ],
+  [
+    'a default that routes ignore',
+    controllerSettings({ 'enable-underscores-in-headers': 'false', 'proxy-buffer-size': '16k' }),
+    true,
+    [/default: enable-underscores-in-headers$/],
+  ],
   ['a regex of an Ingress', site({ 'use-regex': 'true' }), true, [/only sampled/]],
   ['a regex of a route', [...routed, route('y', [routeRuleTo('tea'), regex])], true, [/only sampled/]],
   ['a Gateway of another class', gateway('edge'), true, [/another class.*Gateway default\/edge/]],
@@ -101,5 +113,7 @@ it.each([
   ['both, where Ingresses are compared anyway', [foreign, ...tcp], false, []],
 ])('the limits of a comparison with %s', (_, objects, isConversion, lines) => {
   const { sides, inputs } = sidesOf(objects, { tcpServices: 'default/tcp' })
-  expect(describeMigrationLimits(sides, inputs, isConversion)).toEqual(matching([/defaults.*HSTS/, ...lines]))
+  expect(describeMigrationLimits(sides, inputs, isConversion)).toEqual(
+    matching([/defaults.*HSTS/, /buffering.*proxy-body-size/, ...lines]),
+  )
 })

@@ -2,12 +2,15 @@
 // is the old or the new input, and its `model` is the nginx configuration that the simulated controller derives from
 // it. In a migration between Ingress and Gateway API, only one side has Ingresses. Called by gateway-effects.ts.
 
-import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
+import { settings } from '@kubewire/nginx-gen'
 import { gatewayFaults, hasIngressHost } from '@kubewire/nginx-gen/gateway'
+import { routeExceptions } from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printCountAndNames } from '../../input/describe-skipped.ts'
 import type { Input } from '../../input/input.ts'
 import { servedRules } from '../../input/served-routes.ts'
+import { controllerConfigMapKeys } from '../evaluate/moved-settings.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 
 /**
@@ -39,6 +42,8 @@ export function describeMigrationLimits(
   const hasRegex = sides.some(hasRegexPath)
   return [
     "ingress-nginx's defaults, which routes do not have: the 1 MB body limit, the HSTS header and the fallback certificate",
+    'request buffering: routes stream bodies by default, so an application that needs Content-Length, such as Django under WSGI, reads a chunked body as empty; to buffer, add an ExtensionRef with proxy-request-buffering: "on" and a proxy-body-size',
+    ...describeRouteExceptions(sides),
     ...(hasRegex ? ['all requests that a regex matches: regexes are only sampled'] : []),
     ...lineWithNames(
       'regex precedence, URL normalization and defaults of the implementation behind Gateways of another class',
@@ -63,6 +68,16 @@ export function describeMigrationLimits(
         ]
       : []),
   ]
+}
+
+function describeRouteExceptions(sides: readonly DiffSide[]): readonly string[] {
+  const setKeys = sides.flatMap(controllerConfigMapKeys)
+  const isDefault = (key: keyof typeof settings): boolean =>
+    sides.every(({ model }) => deepEqual(model.settings[key], settings[key].fallback))
+  return routeExceptions.flatMap(({ routes, keys, isOnlyForDefault }) => {
+    const names = keys.filter((key) => setKeys.includes(key) && (!isOnlyForDefault || isDefault(key))).join(', ')
+    return names === '' ? [] : `any further effect of the ConfigMap keys that do not apply to ${routes}: ${names}`
+  })
 }
 
 function hasRegexPath({ model }: DiffSide): boolean {

@@ -68,8 +68,13 @@ export function withCurrentEndpoints(
   const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
   if (service === undefined) return backend
   // The backend of a Gateway API route has an already resolved port.
-  if (backend.servicePort !== undefined)
-    return { ...backend, endpoints: portEndpoints(service, backend.servicePort, endpointSlicesOf, options) }
+  if (backend.servicePort !== undefined) {
+    const clusterIp = backend.usesClusterIp ? clusterIpEndpoints(service, backend.port) : undefined
+    return {
+      ...backend,
+      endpoints: clusterIp ?? portEndpoints(service, backend.servicePort, endpointSlicesOf, options),
+    }
+  }
   // With `service-upstream`, the only endpoint is the cluster IP, regardless of the EndpointSlices.
   const [first] = backend.endpoints
   if (first !== undefined && first.address === service.spec?.clusterIP) return backend

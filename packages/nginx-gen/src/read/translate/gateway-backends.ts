@@ -1,5 +1,5 @@
 // Builds the backends (load-balanced groups of endpoints) for the backendRefs of Gateway API routes. Session affinity
-// is a property of a backend, so rules with different affinity settings get separate backends for one Service port.
+// and `service-upstream` are properties of a backend, so rules that differ in them get separate ones for a Service port.
 //
 // `features` holds a rule's settings in the form of parsed Ingress annotations. `featureOf` returns one group of them.
 
@@ -13,10 +13,10 @@ import type { Backend, CookieAffinity } from '../model/backend.ts'
 import { gatewayBackendName } from '../model/gateway-keys.ts'
 import type { FeatureValues } from '../model/location.ts'
 
-/** Returns the backend name for a Service port. With affinity, a hash of the affinity settings is appended. */
+/** Returns the backend name for a Service port. `service-upstream` and affinity each add a suffix. */
 export function routeBackendName(backend: ServiceBackend, features: FeatureValues): string {
   const affinitySettings = featureOf(features, affinity)
-  const name = gatewayBackendName(backend)
+  const name = gatewayBackendName(backend) + (featureOf(features, balancing).usesClusterIp ? '_cluster-ip' : '')
   return affinitySettings.isOn ? `${name}_${hashText(JSON.stringify(affinitySettings)).slice(0, 16)}` : name
 }
 
@@ -28,6 +28,7 @@ export function buildRouteBackend(backend: ServiceBackend, features: FeatureValu
     service: refOf(service, 'Service'),
     port: String(port.port),
     servicePort: port,
+    ...(featureOf(features, balancing).usesClusterIp && { usesClusterIp: true }),
     endpoints: [],
     balancing: featureOf(features, balancing).balancing,
     affinity: affinityOf(backend, features),

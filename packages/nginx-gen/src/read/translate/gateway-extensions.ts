@@ -49,6 +49,7 @@ export const extensionRefAnnotations: readonly string[] = [
     'proxy-buffers-number',
   ],
   ...['proxy-connect-timeout', 'proxy-read-timeout', 'proxy-send-timeout', 'rewrite-target', 'x-forwarded-prefix'],
+  ...['proxy-redirect-from', 'proxy-redirect-to', 'service-upstream'],
 ]
 
 /** The combined settings of a list of ExtensionRef filters. */

@@ -60,7 +60,7 @@ export class GatewayResourceCollector implements PortResourceCollector {
     }
   }
 
-  #addBackend(service: ServiceBackend, features: FeatureValues = this.#model.plain): void {
+  #addBackend(service: ServiceBackend, features: FeatureValues = withRouteDefaults(this.#model.plain)): void {
     // Adds the CA file of the backend's BackendTLSPolicy.
     if (service.tls?.caBundles.length) this.addCaFile(service.tls.caBundles)
     const backend = buildRouteBackend(service, features)
