@@ -1,4 +1,4 @@
-// Creates the conntrack entries that exist before a step of a proxy test scenario, and checks which of them the proxy
+// Reads the conntrack entries that exist before a step of a proxy test scenario, and checks which of them the proxy
 // deleted. `runProxyCase` calls it. The driver wraps the implementation under test.
 
 import type { CaseDriver, CaseTracked } from './case-driver.ts'
@@ -6,22 +6,21 @@ import { differ } from './differ.ts'
 import type { ProbeRecorder } from './probes.ts'
 import type { CaseStep, CaseTrackedFlow } from './proxy-case.ts'
 
-/** Creates the step's conntrack entries. Scenario files have two formats for them: `seed` and `conntrackTable`. */
-export async function seedConntrack(driver: CaseDriver, step: CaseStep): Promise<void> {
-  const conntrackEntries = [
-    ...(step.seed ?? []).map(fromSeedEntry),
-    ...(step.conntrackTable ?? []).map(fromConntrackTableEntry),
-  ]
-  if (conntrackEntries.length > 0) await driver.seed(conntrackEntries)
+/** Returns the entries that a step creates. Scenario files have two formats for them: `seed` and `conntrackTable`. */
+export function conntrackEntriesOf(step: CaseStep): readonly CaseTracked[] {
+  return [...(step.seed ?? []).map(fromSeedEntry), ...(step.conntrackTable ?? []).map(fromConntrackTableEntry)]
 }
 
 /**
  * Checks which conntrack entries survived the step. `step.remaining` lists the IDs of all survivors, and
  * `step.conntrack` says of single entries whether they must be kept (`op: keep`) or deleted.
+ *
+ * @param createdIds - the entries that this step or an earlier one created
  */
 export async function checkConntrack(
   driver: CaseDriver,
   step: CaseStep,
+  createdIds: ReadonlySet<string>,
   stepPath: string,
   probes: ProbeRecorder,
 ): Promise<void> {
@@ -34,6 +33,8 @@ export async function checkConntrack(
     // Without an ID, the expectation identifies a `seed` entry by its protocol, addresses and ports.
     const id = expected['id'] === undefined ? fromSeedEntry(expected).id : String(expected['id'])
     await probes.check(`${stepPath}.conntrack[${i}] ${String(expected['op'])} ${id}`, () => {
+      if (!createdIds.has(id) && !remaining.has(id))
+        return 'no step created this entry; add it to seed or conntrackTable'
       const isKept = remaining.has(id)
       const mustBeKept = expected['op'] === 'keep'
       return isKept === mustBeKept ? undefined : `the flow is ${isKept ? 'still there' : 'gone'}`

@@ -7,3 +7,35 @@ it.each([[403], ['refused'], [null], [[]], [{ typo: 1 }]])('fails a flow that ex
   const results = await runProxyCase(createLibraryDriver(configureCase), { config: { nodeName: 'node-1' }, flows })
   expect(results).toMatchObject([{ outcome: 'failed', detail: expect.stringContaining('expected a mapping') }])
 })
+
+it.each([
+  [1, 'passed'],
+  [7, 'failed'],
+])('with only the stale conntrack entry 1, the deletion of entry %i has %s', async (id, outcome) => {
+  const metadata = { namespace: 'a', name: 'dns', labels: { 'kubernetes.io/service-name': 'dns' } }
+  const ports = [{ port: 53, protocol: 'UDP' }]
+  const apply = [
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: '10.96.0.9', ports } },
+    {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata,
+      addressType: 'IPv4',
+      ports,
+      endpoints: [{ addresses: ['10.244.1.5'] }],
+    },
+  ]
+  const entry = {
+    id: 1,
+    protocol: 'UDP',
+    origSrc: '10.244.1.2',
+    origSrcPort: 4000,
+    origDst: '10.96.0.9',
+    origPort: 53,
+    replySrc: '10.244.1.6',
+    replyPort: 53,
+  }
+  const steps = [{ conntrackTable: [entry] }, { apply, conntrack: [{ op: 'delete', id }] }]
+  const results = await runProxyCase(createLibraryDriver(configureCase), { config: { nodeName: 'node-1' }, steps })
+  expect(results).toMatchObject([{ outcome }])
+})

@@ -11,7 +11,7 @@
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import type { CaseDriver } from './case-driver.ts'
 import { familiesOf } from './case-options.ts'
-import { checkConntrack, seedConntrack } from './check-conntrack.ts'
+import { checkConntrack, conntrackEntriesOf } from './check-conntrack.ts'
 import { checkFlow } from './check-flow.ts'
 import { checkRules } from './check-rules.ts'
 import { applySavedChanges, checkNftTables, checkSavedRules } from './check-whole-tables.ts'
@@ -29,10 +29,18 @@ export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Pro
     // `savedChanges` and `tableChanges` list only what differs from the previous expectation, so they accumulate.
     let expectedRules = scenario.saved
     let expectedTables = scenario.tables
+    const conntrackIds = new Set<string>()
     for (const [i, step] of (scenario.steps ?? []).entries()) {
       if (step.savedChanges !== undefined) expectedRules = applySavedChanges(expectedRules ?? {}, step.savedChanges)
       if (step.tableChanges !== undefined) expectedTables = applyTableChanges(expectedTables ?? {}, step.tableChanges)
-      await runStep(driver, scenario, step, { stepPath: `steps[${i}]`, expectedRules, expectedTables, probes })
+      for (const { id } of conntrackEntriesOf(step)) conntrackIds.add(id)
+      await runStep(driver, scenario, step, {
+        stepPath: `steps[${i}]`,
+        expectedRules,
+        expectedTables,
+        conntrackIds,
+        probes,
+      })
     }
   } finally {
     await driver.end()
@@ -83,16 +91,20 @@ interface StepContext {
   /** The scenario's `saved` and `tables`, with the changes of this step and all earlier ones applied. */
   readonly expectedRules: SavedState | undefined
   readonly expectedTables: NftTables | undefined
+  /** The conntrack entries that this step and all earlier ones create. */
+  readonly conntrackIds: ReadonlySet<string>
   readonly probes: ProbeRecorder
 }
 
 /** Creates the step's conntrack entries, applies its changes to the cluster, and then checks its expectations. */
 async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
-  const { stepPath, probes } = context
-  await seedConntrack(driver, step)
+  const { stepPath, conntrackIds, probes } = context
+  const conntrackEntries = conntrackEntriesOf(step)
+  if (conntrackEntries.length > 0) await driver.seed(conntrackEntries)
   await driver.step(step)
   await checkRules(driver, step, `${stepPath}.`, probes)
-  if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, stepPath, probes)
+  if (step.conntrack !== undefined || step.remaining !== undefined)
+    await checkConntrack(driver, step, conntrackIds, stepPath, probes)
   for (const [i, flow] of (step.flows ?? []).entries()) await checkFlow(driver, flow, `${stepPath}.flows[${i}]`, probes)
   await checkWholeTables(driver, step, context)
   for (const family of familiesOf(scenario.config)) await checkSync(driver, step, family, context)
