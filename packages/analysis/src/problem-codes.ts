@@ -14,6 +14,8 @@ export const cliProblemCodes = {
   CLI_NO_PODS: 'The selector of a Service matches no Pod or workload in the files.',
   CLI_OBJECT_SHAPE:
     'The API server would reject the object: for example, a value has the wrong type or the name is missing.',
+  CLI_INVALID_VALUE:
+    'A ConfigMap, Secret or IngressClass fails API validation. It is used as it stands, and `lint` gives a note.',
   CLI_REFUSED: 'A Service, Ingress or EndpointSlice fails API validation. The message is that of the API server.',
   CLI_SUPPRESSION: 'A lint suppression annotation lacks a valid rule name, date or reason. It has no effect.',
   CLI_UNKNOWN_FIELD:

@@ -3,8 +3,9 @@
 
 import type { CheckedObject } from '@kubewire/analysis'
 import { parseFieldPath } from '@kubewire/analysis/internal'
-import { type KubeObject, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
-import { checkMetadata, checkObject, type ObjectFault, shortenMessage } from '@kubewire/kube-model/internal/api'
+import { type KubeObject, type Problem, refOf, type Secret, withDefaultNamespace } from '@kubewire/kube-model'
+import { withApiDefaults } from '@kubewire/kube-model/infer'
+import { checkMetadata, type ObjectFault, shortenMessage, validateByKind } from '@kubewire/kube-model/internal/api'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 import { checkFieldTypes } from './object-shape.ts'
 
@@ -21,7 +22,7 @@ export function validateObject(manifest: ManifestObject): CheckedObject {
  * specific to the object's kind, and in a workload's selector. A problem's `fallback` tells the user its consequence.
  */
 export function validationProblems({ object, positionOf }: ManifestObject): readonly Problem[] {
-  return [...metadataErrors(object), ...checkObject(object), ...selectorErrors(object)].map(({ field, message }) => ({
+  const refusal = ({ field, message }: ObjectFault): Problem => ({
     code: 'CLI_REFUSED',
     severity: 'error',
     object: refOf(withDefaultNamespace(object)),
@@ -29,7 +30,29 @@ export function validationProblems({ object, positionOf }: ManifestObject): read
     message: shortenMessage(message),
     fallback: `the API server rejects this ${object.kind}`,
     position: positionOf(parseFieldPath(field)),
-  }))
+  })
+  const warning = (fault: ObjectFault): Problem => ({
+    ...refusal(fault),
+    code: 'CLI_INVALID_VALUE',
+    severity: 'warning',
+  })
+  const { faults, isAdvisory } = validateByKind(object.kind === 'Secret' ? withApiDefaults(object) : object)
+  return [
+    ...metadataErrors(object).map(refusal),
+    ...(isAdvisory ? faults.filter((fault) => !isAboutPlaceholder(object, fault)).map(warning) : faults.map(refusal)),
+    ...selectorErrors(object).map(refusal),
+  ]
+}
+
+/** Matches the start of a variable, of a value that SOPS has encrypted, or of a reference such as `<path:…>`. */
+const placeholderPattern = /\$|\{[{%]|ENC\[|^<\S+>$/
+
+/** Reports whether an error concerns a value that is replaced before the object is applied. */
+function isAboutPlaceholder({ kind, data, stringData }: Secret, { field, message }: ObjectFault): boolean {
+  // The errors of a Secret do not quote its values.
+  const key = kind === 'Secret' ? /^data\["?(.*?)"?\]$/.exec(field)?.[1] : undefined
+  const value = key === undefined ? '' : (stringData?.[key] ?? data?.[key] ?? '')
+  return placeholderPattern.test(message) || placeholderPattern.test(value)
 }
 
 /**

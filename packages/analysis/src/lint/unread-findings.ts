@@ -8,6 +8,7 @@ import type { RuleFinding } from './rule-finding.ts'
 const ruleNames: { readonly [code: string]: string } = {
   CLI_DUPLICATE_KEY: 'duplicate-key',
   CLI_DUPLICATE_OBJECT: 'duplicate-object',
+  CLI_INVALID_VALUE: 'object-refused',
   CLI_NOT_RENDERED: 'unreadable-input',
   CLI_OBJECT_SHAPE: 'unreadable-input',
   CLI_REFUSED: 'object-refused',
@@ -30,7 +31,8 @@ export function isReportedByLint({ code }: Problem): boolean {
 export function inputProblemFindings(problems: readonly Problem[]): readonly RuleFinding[] {
   return problems.filter(isReportedByLint).map(({ code, severity, object, path, message, fallback, position }) => ({
     rule: ruleNames[code] ?? 'unreadable-input',
-    severity,
+    // By default, a warning would fail the run.
+    severity: code === 'CLI_INVALID_VALUE' ? 'note' : severity,
     object,
     path,
     message: `${message}; ${fallback}`,

@@ -7,7 +7,8 @@ import type { FieldError } from './field-error.ts'
 import { forbiddenField, invalidValue } from './field-error.ts'
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { setServiceDefaults } from './service-defaults.ts'
-import { validateIngress } from './validate-ingress.ts'
+import { validateConfigMap, validateSecret } from './validate-data.ts'
+import { validateIngress, validateIngressClass } from './validate-ingress.ts'
 import { dnsLabelProblem, subdomainProblem, validateMeta } from './validate-meta.ts'
 import { validateNetworkPolicyPorts } from './validate-policy.ts'
 import { validateService } from './validate-service.ts'
@@ -26,30 +27,56 @@ export interface ObjectFault {
  * must have passed `checkShape`, which checks the types of its fields. Other kinds yield no errors.
  */
 export function checkObject(object: KubeObject): readonly ObjectFault[] {
-  return validateByKind(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
+  return validators.get(object.kind ?? '')?.isAdvisory ? [] : validateByKind(object).faults
 }
 
-// Some validators have a second parameter that they do not use, so `undefined` is passed for it.
-function validateByKind(object: ApiObject): readonly FieldError[] {
-  switch (object.kind) {
-    case 'EndpointSlice': {
-      // The validator expects defaults to have been applied.
-      const ports = objectsAt(object, 'ports').map((port) => ({ protocol: 'TCP', ...port }))
-      return validateEndpointSlice({ ...object, ports }, undefined)
-    }
-    case 'Ingress': {
-      // The API server validates an update less strictly than a creation. An Ingress with a UID came from a cluster and
-      // may have been updated there, so validate it as an update, with itself as the stored version.
-      const stored = object.metadata?.uid === undefined ? undefined : object
-      return validateIngress(object, undefined, stored)
-    }
-    case 'NetworkPolicy':
-      return validateNetworkPolicyPorts(object)
-    case 'Service':
-      return validateServiceManifest(object)
-    default:
-      return []
-  }
+/** Validates an object of any kind that has a validator. A Secret's `stringData` must be merged into `data`. */
+export function validateByKind(object: KubeObject): {
+  readonly faults: readonly ObjectFault[]
+  readonly isAdvisory: boolean
+} {
+  const { validate, isAdvisory = false } = validators.get(object.kind ?? '') ?? {}
+  const errors = validate?.(object as unknown as ApiObject, undefined) ?? []
+  return { faults: errors.map(({ field, message }) => ({ field, message })), isAdvisory }
+}
+
+interface KindValidator {
+  readonly validate: (object: ApiObject, unusedContext: undefined) => readonly ObjectFault[]
+  /** Errors are reported, but fail no check. Manifests of these kinds are often completed when they are deployed. */
+  readonly isAdvisory?: boolean
+}
+
+const validators: ReadonlyMap<string, KindValidator> = new Map<string, KindValidator>([
+  ['ConfigMap', { validate: validateConfigMap, isAdvisory: true }],
+  ['EndpointSlice', { validate: validateSliceManifest }],
+  ['Ingress', { validate: validateIngressManifest }],
+  ['IngressClass', { validate: validateIngressClass, isAdvisory: true }],
+  ['NetworkPolicy', { validate: validateNetworkPolicyPorts }],
+  ['Secret', { validate: validateSecretManifest, isAdvisory: true }],
+  ['Service', { validate: validateServiceManifest }],
+])
+
+function validateSliceManifest(manifest: ApiObject): readonly FieldError[] {
+  // The validator expects defaults to have been applied.
+  const ports = objectsAt(manifest, 'ports').map((port) => ({ protocol: 'TCP', ...port }))
+  return validateEndpointSlice({ ...manifest, ports }, undefined)
+}
+
+function validateIngressManifest(manifest: ApiObject): readonly FieldError[] {
+  // The API server validates an update less strictly than a creation. An Ingress with a UID came from a cluster and
+  // may have been updated there, so validate it as an update, with itself as the stored version.
+  const stored = manifest.metadata?.uid === undefined ? undefined : manifest
+  return validateIngress(manifest, undefined, stored)
+}
+
+function validateSecretManifest(manifest: ApiObject): readonly ObjectFault[] {
+  const base64Errors = Object.entries(objectAt(manifest, 'data')).flatMap(([key, value]) => {
+    // The API server's base64 decoder ignores line breaks.
+    const text = String(value).replaceAll(/[\r\n]/g, '')
+    const isValid = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
+    return isValid ? [] : { field: `data[${JSON.stringify(key)}]`, message: 'expected base64' }
+  })
+  return [...validateSecret(manifest, undefined), ...base64Errors]
 }
 
 /** Validates a copy of the Service, after applying the API server's defaults to it. */

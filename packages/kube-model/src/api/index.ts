@@ -3,8 +3,9 @@
 // server. These exports are internal and may change in any release.
 
 export { type ApiObject, deleteUndefinedKeys, printApiTimestamp, storageKey, storageKeyOf } from './api-object.ts'
-export { checkMetadata, checkObject, type ObjectFault } from './check-object.ts'
+export { checkMetadata, checkObject, type ObjectFault, validateByKind } from './check-object.ts'
 export { type CheckedShape, checkShape, checkStoredShape, type Misfit, type UnknownField } from './check-shape.ts'
+export { buildEndpointTopology } from './endpoint-topology.ts'
 export {
   duplicateValue,
   type FieldError,

@@ -2,9 +2,11 @@
 // are the Pods that the Service selects, among those in the manifests and those that their workloads would create (each
 // an `AssumedPod`). If it selects none, they come from its v1 Endpoints object, if there is one.
 
+import { buildEndpointTopology } from '../api/endpoint-topology.ts'
 import { groupBy } from '../group-by.ts'
 import { type Endpoint, type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
 import { type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
+import { zoneLabel } from '../objects/node.ts'
 import type { Service, ServicePort } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
 import { compareObjects } from '../snapshot.ts'
@@ -12,6 +14,8 @@ import { serviceIpFamilies } from './assume-addresses.ts'
 import { type AssumedPod, assumedPods } from './assume-pods.ts'
 import { mirrorEndpoints } from './mirror-endpoints.ts'
 import { createLabelLookup, podTemplateOf } from './workloads.ts'
+
+type ZonesByNode = ReadonlyMap<string | undefined, string | undefined>
 
 /** Returns the inferred slices, and a warning for each Service that got some or whose selector matches nothing. */
 export function assumeEndpointSlices(objects: readonly KubeObject[]): {
@@ -32,6 +36,8 @@ export function assumeEndpointSlices(objects: readonly KubeObject[]): {
   const mirrored = mirrorEndpoints(objects)
   // The Services that already have an EndpointSlice in the input.
   const servicesWithSlices = new Set(objects.filter(({ kind }) => kind === 'EndpointSlice').map(serviceKeyOfSlice))
+  const nodes = objects.filter(({ kind }) => kind === 'Node')
+  const zones: ZonesByNode = new Map(nodes.map(({ metadata }) => [metadata?.name, metadata?.labels?.[zoneLabel]]))
   const slices: EndpointSlice[] = []
   const problems: Problem[] = []
   const services = objects.filter((object): object is Service => object.kind === 'Service')
@@ -46,7 +52,7 @@ export function assumeEndpointSlices(objects: readonly KubeObject[]): {
       slices.push(...mirroredSlices)
       problems.push(mirroredEndpointsWarning(service, mirroredSlices))
     } else if (hasSelector) {
-      slices.push(...buildSlices(service, selected))
+      slices.push(...buildSlices(service, selected, zones))
       if (selected.length > 0) problems.push(podEndpointsWarning(service, selected))
       else {
         const idleWorkloads = selectTemplates(namespace, selector).map(({ object }) => printRef(refOf(object)))
@@ -65,7 +71,7 @@ function serviceKeyOfSlice({ metadata }: KubeObject): string {
  * Returns one slice for each IP family and set of target ports. Pods on which a named port resolves differently go into
  * separate slices.
  */
-function buildSlices(service: Service, pods: readonly AssumedPod[]): EndpointSlice[] {
+function buildSlices(service: Service, pods: readonly AssumedPod[], zones: ZonesByNode): EndpointSlice[] {
   const { namespace, name } = service.metadata ?? {}
   const labels = {
     [serviceNameLabel]: name ?? '',
@@ -89,14 +95,14 @@ function buildSlices(service: Service, pods: readonly AssumedPod[]): EndpointSli
         },
         addressType: family,
         ports: JSON.parse(portsJson) as NonNullable<EndpointSlice['ports']>,
-        endpoints: members.map((pod) => endpointOf(pod, family, service)),
+        endpoints: members.map((pod) => endpointOf(pod, family, service, zones.get(pod.nodeName))),
       })
     }
   }
   return slices
 }
 
-function endpointOf(pod: AssumedPod, family: string, service: Service): Endpoint {
+function endpointOf(pod: AssumedPod, family: string, service: Service, zone: string | undefined): Endpoint {
   // As in a cluster, an endpoint has a hostname only if the Pod's subdomain is the Service's name.
   const hostname = pod.subdomain === service.metadata?.name ? pod.hostname : undefined
   return {
@@ -104,7 +110,7 @@ function endpointOf(pod: AssumedPod, family: string, service: Service): Endpoint
     conditions: { ready: isReadyEndpoint(pod, service), serving: pod.isReady, terminating: pod.isTerminating },
     targetRef: { kind: 'Pod', name: pod.name, namespace: pod.namespace },
     ...(hostname === undefined ? {} : { hostname }),
-    ...(pod.nodeName === undefined ? {} : { nodeName: pod.nodeName }),
+    ...buildEndpointTopology(service.spec?.trafficDistribution, pod.nodeName ?? '', zone),
   }
 }
 

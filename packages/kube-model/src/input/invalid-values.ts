@@ -1,17 +1,13 @@
 // Warns about objects that an API server would reject, but from which a "generator" (of nginx configuration, proxy
 // rules or DNS records) can still produce output. Called by read-item.ts, which has already skipped unusable objects.
 
-import type { ApiObject } from '../api/api-object.ts'
-import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
+import { checkMetadata, type ObjectFault, validateByKind } from '../api/check-object.ts'
 import type { DecodedFields } from '../api/decode-fields.ts'
 import { shortenMessage } from '../api/field-error.ts'
-import { validateConfigMap, validateSecret } from '../api/validate-data.ts'
-import { validateIngressClass } from '../api/validate-ingress.ts'
 import { builtInApiVersions } from '../api-groups.ts'
 import { parseFieldPath, printFieldPath } from '../decode/field-path.ts'
 import type { EndpointSlice } from '../objects/endpoint-slice.ts'
 import { type KubeObject, refOf } from '../objects/meta.ts'
-import type { Secret } from '../objects/secret.ts'
 import type { Service } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
 import { enumError, typeError } from './field-errors.ts'
@@ -62,20 +58,8 @@ function apiValidationErrors(stored: KubeObject, decoded: DecodedFields): readon
 }
 
 function kindSpecificErrors(object: KubeObject): readonly ObjectFault[] {
-  const apiObject = object as unknown as ApiObject
-  // The `undefined` argument is a context that these validators do not use.
-  switch (object.kind) {
-    case 'ConfigMap':
-      return validateConfigMap(apiObject, undefined)
-    case 'Secret':
-      return [...validateSecret(apiObject, undefined), ...base64Errors(object)]
-    case 'IngressClass':
-      return validateIngressClass(apiObject, undefined)
-    default:
-      // `checkObject` validates Services, EndpointSlices and Ingresses. Its errors for loopback endpoints are dropped,
-      // because a proxy that runs without a cluster may have its backends on the same host.
-      return checkObject(object).filter(({ field }) => !isLoopbackEndpoint(object, field))
-  }
+  // A proxy that runs without a cluster may have its backends on the same host.
+  return validateByKind(object).faults.filter(({ field }) => !isLoopbackEndpoint(object, field))
 }
 
 function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolean {
@@ -84,13 +68,4 @@ function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolea
   if (key !== 'addresses') return false
   const address = endpoints?.[Number(endpointIndex)]?.addresses?.[Number(addressIndex)] ?? ''
   return /^127(?:\.\d+){3}$|^::1$/.test(address)
-}
-
-function base64Errors({ data = {} }: Secret): readonly ObjectFault[] {
-  return Object.entries(data).flatMap(([key, value]) => {
-    // The API server's base64 decoder ignores line breaks.
-    const text = value.replaceAll(/[\r\n]/g, '')
-    const isValid = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
-    return isValid ? [] : { field: `data[${JSON.stringify(key)}]`, message: 'expected base64' }
-  })
 }

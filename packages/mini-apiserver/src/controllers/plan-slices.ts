@@ -4,6 +4,7 @@
 import { deepEqual, familyOf } from '@kubewire/kube-model'
 import {
   type ApiObject,
+  buildEndpointTopology,
   type JsonObject,
   numberAt,
   objectAt,
@@ -152,7 +153,6 @@ function buildEndpoint(
   )
   const publishesNotReady = serviceSpec['publishNotReadyAddresses'] === true
   const nodeName = textAt(podSpec, 'nodeName')
-  const zone = zoneOf(nodeName)
   // An endpoint has a hostname only if the Pod's subdomain is the Service's name.
   const hostname = textAt(podSpec, 'subdomain') === service.metadata.name ? textAt(podSpec, 'hostname') : ''
   const { namespace = '', name = '', uid = '' } = pod.metadata
@@ -165,21 +165,8 @@ function buildEndpoint(
     },
     ...(hostname === '' ? {} : { hostname }),
     targetRef: { kind: 'Pod', namespace, name, uid },
-    ...(nodeName === '' ? {} : { nodeName }),
-    ...(zone === undefined ? {} : { zone }),
-    ...buildTopologyHints(textAt(serviceSpec, 'trafficDistribution'), nodeName, zone),
+    ...buildEndpointTopology(textAt(serviceSpec, 'trafficDistribution'), nodeName, zoneOf(nodeName)),
   }
-}
-
-// Returns the topology hints for `spec.trafficDistribution` (KEP-3015): the endpoint's zone and, for `PreferSameNode`,
-// also its node.
-function buildTopologyHints(distribution: string, nodeName: string, zone: string | undefined): JsonObject {
-  const zoneHints = zone === undefined ? {} : { forZones: [{ name: zone }] }
-  const prefersZone = distribution === 'PreferClose' || distribution === 'PreferSameZone'
-  if (prefersZone && zone !== undefined) return { hints: zoneHints }
-  if (distribution === 'PreferSameNode' && nodeName !== '')
-    return { hints: { ...zoneHints, forNodes: [{ name: nodeName }] } }
-  return {}
 }
 
 /** Returns the IPs in a Pod's status: `podIPs`, or `podIP` if that list is empty. */
