@@ -47,6 +47,8 @@ export { routeExceptions } from './read/config-map/route-exceptions.ts'
 export { whyDestinationForbidden } from './read/destinations/policy.ts'
 export { type DestinationQuery, parseDestinationName } from './read/destinations/query-name.ts'
 export { expandWithSearchList, parseSearchList, type SearchList } from './read/destinations/search-list.ts'
+export { configMapNamed, controllerConfigMaps } from './read/flags/controller-config-map.ts'
+export { inferControllerOptions } from './read/flags/infer-options.ts'
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { proxyingOf } from './read/translate/route-features.ts'
 export { compareIngresses } from './read/translate/select.ts'
@@ -60,3 +62,4 @@ export {
   simulateIngressesOnly,
 } from './simulate/simulate-controller.ts'
 export { effectiveDirectives, httpDirectives } from './simulate/source-tree.ts'
+export { findUndecided, printUndecided } from './simulate/undecided.ts'

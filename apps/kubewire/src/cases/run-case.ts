@@ -8,7 +8,13 @@ import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import type { ScenarioFileResult } from '@kubewire/analysis/internal'
 import { buildScenarioCluster, describeSkipped, isAnalysedKind, isUnreadableInput } from '@kubewire/analysis/internal'
-import { chooseEnvironment, type Environment, isMapping, readNearestConfig } from '@kubewire/manifests/internal'
+import {
+  chooseEnvironment,
+  controllerOptionsIn,
+  type Environment,
+  isMapping,
+  readNearestConfig,
+} from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import { readFiles } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
@@ -87,11 +93,9 @@ function withEnvironmentSettings(
   const scenarioMapping = (key: string): object => (isMapping(data[key]) ? data[key] : {})
   if (area.name === 'proxy' && networks?.pods)
     return { ...data, config: { clusterCIDR: networks.pods.join(), ...scenarioMapping('config') } }
-  if (area.name !== 'ingress' || controller === undefined) return data
-  const flags = Object.entries(controller.flags ?? {}).map(([name, value]) => `--${name}=${value}`)
-  return {
-    ...data,
-    flags: [flags, data['flags'] ?? []].flat(),
-    configMap: { ...controller.config, ...scenarioMapping('configMap') },
-  }
+  if (area.name !== 'ingress' || environment === undefined) return data
+  // The environment's `controller.config` is among its objects, as the ConfigMap that these options name.
+  const { configMap } = controllerOptionsIn(environment)
+  const flags = Object.entries({ ...controller?.flags, ...(configMap && { configmap: configMap }) })
+  return { ...data, flags: [flags.map(([name, value]) => `--${name}=${value}`), data['flags'] ?? []].flat() }
 }

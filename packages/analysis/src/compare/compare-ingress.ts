@@ -13,7 +13,7 @@ import {
   type SourceNode,
   sourceTree,
 } from '@kubewire/nginx-gen'
-import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
+import { configMapNamed, controllerConfigMaps, effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import { classifyHost, type RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
@@ -21,7 +21,6 @@ import { serverSamples } from '../diff/samples/ingress-samples.ts'
 import { buildHostRequests, type HostRequests } from '../diff/samples/sample-requests.ts'
 import { sampleInternetAddress } from '../engine/client.ts'
 import { InputError } from '../errors.ts'
-import { configMapNamed, controllerConfigMaps } from '../input/controller-config-map.ts'
 import { type InferredController, inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'

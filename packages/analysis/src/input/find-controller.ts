@@ -11,13 +11,12 @@ import {
   type KubeObject,
   snapshotOf,
 } from '@kubewire/kube-model'
-import { assumeClasses, classOf, podTemplateOf } from '@kubewire/kube-model/infer'
-import { withoutUndefined } from '@kubewire/kube-model/internal'
-import { controllerOptionsOfArgs, type Translation } from '@kubewire/nginx-gen'
+import { assumeClasses, classOf } from '@kubewire/kube-model/infer'
+import { type Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
+import { inferControllerOptions } from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from './api-versions.ts'
 import { memoizeByIdentity } from './completeness.ts'
-import { findConfigMap } from './controller-config-map.ts'
 import { type IngressOptions, translateInput } from './ingress-input.ts'
 import type { Input } from './input.ts'
 
@@ -56,10 +55,7 @@ function buildController(input: Input, userOptions: IngressOptions): InferredCon
   // Keep only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is dropped.
   const objects = input.objects.filter(isAnalysedKind)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const requestedClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)
-  const controllerClass = requestedClass?.spec?.controller
-  const installedArgs = chooseInstalled(objects.flatMap(readControllerArgs), userOptions.ingressClass, controllerClass)
-  const flags = mergeControllerFlags(controllerClass, installedArgs, userOptions)
+  const { options: flags, optionsFromArgs } = inferControllerOptions(objects, userOptions, input.snapshot)
   const snapshot = { ...input.snapshot, ingressClasses: effectiveIngressClasses(input, objects, classes, flags) }
   const options = {
     ...flags,
@@ -69,30 +65,13 @@ function buildController(input: Input, userOptions: IngressOptions): InferredCon
       assumesCertificates: !input.isCluster || input.selected !== undefined,
       ...flags.gateway,
     },
-    configMap: flags.configMap ?? findConfigMap(snapshot, flags.ingressClass),
   }
   const translation = translateInput(snapshot, options)
   // `translateInput` reports each Ingress of another class with the code `CLI_NOT_OURS`.
   const ignoredIngresses = translation.problems.flatMap(({ code, object }) =>
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
-  return { snapshot, translation, options, ignoredIngresses, optionsFromArgs: installedArgs }
-}
-
-/** Merges the three sources of the controller's flags. Each argument overrides those before it. */
-function mergeControllerFlags(
-  controllerClass: string | undefined,
-  installedArgs: IngressOptions | undefined,
-  userOptions: IngressOptions,
-): IngressOptions {
-  // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
-  // container listens on.
-  const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
-  return {
-    ...(controllerClass === undefined ? {} : { controllerClass }),
-    ...installedFlags,
-    ...withoutUndefined(userOptions),
-  }
+  return { snapshot, translation, options, ignoredIngresses, optionsFromArgs }
 }
 
 /**
@@ -107,23 +86,6 @@ function effectiveIngressClasses(
 ): ClusterSnapshot['ingressClasses'] {
   if (input.isCluster && input.partial?.['IngressClass'] === undefined) return input.snapshot.ingressClasses
   return snapshotOf([...declaredClasses, ...assumeClasses(analysedObjects, flags)]).ingressClasses
-}
-
-/**
- * Chooses among the controllers that are installed in the input, each given by its arguments.
- *
- * @param ingressClass - the class that the user requested, if any
- * @param controllerClass - the `spec.controller` of that IngressClass, if the input contains it
- */
-function chooseInstalled(
-  installed: readonly IngressOptions[],
-  ingressClass: string | undefined,
-  controllerClass: string | undefined,
-): IngressOptions | undefined {
-  const byClassName = installed.find((args) => (args.ingressClass ?? 'nginx') === (ingressClass ?? 'nginx'))
-  if (byClassName !== undefined) return byClassName
-  if (ingressClass === undefined) return installed[0]
-  return controllerClass === undefined ? undefined : installed.find((args) => args.controllerClass === controllerClass)
 }
 
 /**
@@ -160,13 +122,3 @@ export function otherNginxClasses({ ignoredIngresses, snapshot }: InferredContro
 }
 
 const otherProductPattern = /\b(?:alb|gce|azure|traefik|haproxy|kong|istio|cilium|contour|apisix|tailscale|openshift)\b/
-
-/** Returns the options of each container in the workload that runs an ingress-nginx compatible controller. */
-function readControllerArgs(object: KubeObject): readonly IngressOptions[] {
-  return (podTemplateOf(object)?.spec?.containers ?? []).flatMap(({ command = [], args = [] }) => {
-    const argv = [command, args].flat().map(String)
-    if (!argv.some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg))) return []
-    const namespace = object.metadata?.namespace || 'default'
-    return controllerOptionsOfArgs(argv.map((arg) => arg.replaceAll('$(POD_NAMESPACE)', namespace)))
-  })
-}

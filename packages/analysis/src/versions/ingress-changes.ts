@@ -5,8 +5,7 @@
 
 import { type ConfigMap, type Ingress, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
-import { strictPathError } from '@kubewire/nginx-gen/internal'
-import { configMapNamed } from '../input/controller-config-map.ts'
+import { configMapNamed, strictPathError } from '@kubewire/nginx-gen/internal'
 import { type InferredController, inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'

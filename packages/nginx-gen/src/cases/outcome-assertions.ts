@@ -77,6 +77,7 @@ function backendMismatches(expect: ExpectSpec, outcome: RequestOutcome, environm
 // In a scenario without `backends`, every endpoint counts as an echo server.
 export function predictBackendStatus(outcome: RequestOutcome, environment: ProbeEnvironment): number | undefined {
   if (outcome.kind !== 'proxy') return undefined
+  if (outcome.status !== undefined) return outcome.status
   const backend = environment.model.backends.find(({ name }) => name === outcome.upstream)
   if (outcome.upstream === defaultBackendName && backend?.service === undefined) return 404
   return echoServerNames(outcome.upstream, environment).length === 0 ? undefined : 200

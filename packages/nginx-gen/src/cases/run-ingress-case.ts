@@ -15,8 +15,6 @@ import type { ConfigTree } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import { printConfig } from '../language/syntax/print.ts'
-import { controllerOptionsOfArgs } from '../read/flags/from-flags.ts'
-import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { imageModules } from '../read/flags/image-modules.ts'
 import type { Model } from '../read/model/model.ts'
 import { traceIngressRequest } from '../simulate/ingress.ts'
@@ -29,7 +27,7 @@ import { checkConfigFacts } from './config-facts.ts'
 import { fillPlaceholders } from './fill-placeholders.ts'
 import { holds as containsOrMatches } from './fits.ts'
 import type { AdmissionSpec, IngressCase, KeyPair, RequestSpec } from './ingress-case.ts'
-import { applyStep, completeObjects, configMapName } from './scenario-objects.ts'
+import { applyStep, completeObjects, controllerOptionsOf } from './scenario-objects.ts'
 import { checkRequest } from './simulate-probe.ts'
 import { createStepTranslator } from './step-models.ts'
 
@@ -97,7 +95,7 @@ function runSteps(
   const results: ProbeResult[] = []
   let objects = initialObjects
   for (const [index, step] of (scenario.steps ?? []).entries()) {
-    objects = applyStep(objects, step)
+    objects = applyStep(scenario, objects, step)
     results.push(...checkRequests(step.requests ?? [], renderModel(translate(objects)), `steps[${index}].`))
     if (step.reload !== undefined) results.push(skip(`steps[${index}] reload`, 'needs the running controller'))
   }
@@ -181,16 +179,6 @@ interface RenderedScenario {
   readonly treeJson: string
   readonly tree: ConfigTree
   readonly model: Model
-}
-
-/** Returns the controller options that a scenario's flags select. */
-function controllerOptionsOf(scenario: IngressCase): object {
-  const classes = (scenario.flags ?? []).flatMap((flag) => /^--gateway-class=(.+)/.exec(flag)?.[1] ?? [])
-  return {
-    configMap: `${configMapName.namespace}/${configMapName.name}`,
-    gateway: { ...offlineGatewayOptions, ...(classes.length > 0 ? { assumedClasses: classes } : {}) },
-    ...controllerOptionsOfArgs(scenario.flags ?? []),
-  }
 }
 
 function renderObjects(objects: readonly KubeObject[], scenario: IngressCase): RenderedScenario {

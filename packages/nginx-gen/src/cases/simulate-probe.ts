@@ -17,6 +17,7 @@ import { simulateSource } from '../simulate/run.ts'
 import { type RequestBranch, simulateController } from '../simulate/simulate-controller.ts'
 import type { SourceNode } from '../simulate/source-tree.ts'
 import type { RequestOutcome, Trace } from '../simulate/trace.ts'
+import { findUndecided, printUndecided, responseHeaderPart, responseStatus } from '../simulate/undecided.ts'
 import { type AssertionResults, checkHeaders } from './header-assertions.ts'
 import { type BackendSpec, type ExpectSpec, expectKeys, type RequestSpec } from './ingress-case.ts'
 import {
@@ -85,9 +86,16 @@ function checkBranches(
     failures: [],
     unevaluated: runtimeOnlyKeys.filter((key) => spec.expect?.[key] !== undefined),
   }
-  for (const { trace, decision } of branches) {
-    checkOutcome(spec, decision.receivingBackends, trace.outcome, environment, results)
-    checkHeaders(spec, trace, results)
+  for (const branch of branches) {
+    const { trace, decision } = branch
+    checkOutcome(
+      decidedAssertions(spec, trace, results),
+      decision.receivingBackends,
+      trace.outcome,
+      environment,
+      results,
+    )
+    checkHeaders(spec, branch, environment.model, results)
   }
   const servingBackends = branches.flatMap(({ probability, decision }) =>
     decision.receivingBackends.map((serving) => ({ ...serving, probability: serving.probability * probability })),
@@ -102,6 +110,18 @@ function checkBranches(
     }
   if (unevaluated.length === 0) return { probe, outcome: 'passed' }
   return { probe, outcome: 'skipped', detail: `needs a running nginx: ${unevaluated.join(', ')}` }
+}
+
+/** Returns `expect` without the assertions on an undecided status or redirect, which count as unevaluated. */
+function decidedAssertions({ expect = {} }: RequestSpec, trace: Trace, { unevaluated }: AssertionResults): ExpectSpec {
+  const decided = { ...expect }
+  for (const key of ['status', 'notStatus', 'location'] as const) {
+    const undecided = findUndecided(trace, key === 'location' ? responseHeaderPart(key) : responseStatus)
+    if (undecided === undefined || expect[key] === undefined) continue
+    unevaluated.push(`${key} (${printUndecided(undecided)})`)
+    delete decided[key]
+  }
+  return decided
 }
 
 function requestOf(spec: RequestSpec, { options, servers }: Model): SimulatedRequest {
@@ -147,7 +167,7 @@ const runtimeOnlyKeys: readonly (keyof ExpectSpec)[] = [
  * backends.
  */
 function checkOutcome(
-  { expect = {} }: RequestSpec,
+  expect: ExpectSpec,
   servingBackends: readonly ServingBackend[],
   outcome: RequestOutcome,
   environment: ProbeEnvironment,

@@ -10,6 +10,7 @@ import type { Model } from '../read/model/model.ts'
 import type { Decision } from '../simulate/decide.ts'
 import { isInspected } from '../simulate/modsecurity.ts'
 import type { Trace } from '../simulate/trace.ts'
+import { findUndecided, printUndecided } from '../simulate/undecided.ts'
 import type { RequestSpec } from './ingress-case.ts'
 
 // Returns why this kind of request cannot be simulated, or `undefined` if it can.
@@ -22,7 +23,12 @@ export function whyNotSimulated(spec: RequestSpec): string | undefined {
 }
 
 /** Returns why the simulator could not determine the outcome, or `undefined` if it could. */
-export function whyUndecided(decision: Decision, { outcome }: Trace): string | undefined {
+export function whyUndecided(decision: Decision, trace: Trace): string | undefined {
+  const { outcome } = trace
+  const undecided = findUndecided(trace)
+  if (undecided !== undefined) return printUndecided(undecided)
+  if (trace.beforeErrorPage !== undefined && outcome.kind === 'proxy')
+    return decision.receivingBackends.length > 0 ? undefined : 'the error page does not come from a Service'
   switch (decision.kind) {
     case 'proxied':
       return decision.isPassthrough ? 'SSL passthrough needs a running nginx' : undefined

@@ -5,6 +5,7 @@
 import { rangeContains } from './address.ts'
 import { effectiveDirectives, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
+import { expandFor, wholeOutcome } from './undecided.ts'
 import { expandVariables, type RequestState, variableValue } from './variables.ts'
 
 /**
@@ -91,7 +92,11 @@ function basicAuthCheck(levels: readonly (readonly SourceNode[])[], state: Reque
   const node = effectiveDirectives(levels, 'auth_basic')[0]
   const userFile = effectiveDirectives(levels, 'auth_basic_user_file')[0]
   // Without `auth_basic_user_file`, the module does nothing (ngx_http_auth_basic_handler).
-  if (node === undefined || userFile === undefined || expandVariables(node.args[0] ?? 'off', state) === 'off')
+  if (
+    node === undefined ||
+    userFile === undefined ||
+    expandFor(wholeOutcome, node, node.args[0] ?? 'off', state) === 'off'
+  )
     return undefined
   const hasCredentials = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
   if (hasCredentials)

@@ -43,6 +43,8 @@ export type Decision = DecisionOutcome & DecisionDetails
 interface DecisionDetails {
   /** The response status, if the controller responds itself instead of a backend. */
   readonly status: number | undefined
+  /** The status before an error page replaced the response. */
+  readonly originalStatus?: number | undefined
   /** The backends of the matching rule, even if the request does not reach them. */
   readonly ruleBackends: readonly ServingBackend[]
   /** The backends that receive the request over HTTP, including the built-in default backend. */
@@ -63,6 +65,23 @@ export function decideRequest(
   trace: Trace,
   problems: readonly Problem[] = [],
 ): Decision {
+  const final = decideResponse(model, request, trace, problems)
+  if (trace.beforeErrorPage === undefined) return final
+  // An error page changes what the client receives, but neither the matching rule nor the cause.
+  const steps = trace.steps.slice(
+    0,
+    trace.steps.findIndex(({ phase }) => phase === 'error-page'),
+  )
+  const original = decideResponse(model, request, { ...trace, ...trace.beforeErrorPage, steps }, problems)
+  return {
+    ...original,
+    originalStatus: original.status,
+    status: final.status,
+    receivingBackends: final.receivingBackends,
+  }
+}
+
+function decideResponse(model: Model, request: SimulatedRequest, trace: Trace, problems: readonly Problem[]): Decision {
   const { outcome } = trace
   const server = trace.isGateway ? undefined : findServerForHost(model, normalizeHostHeader(request.host))
   const { location, ruleBackends } = hasTag(trace, 'passthrough')
@@ -71,7 +90,7 @@ export function decideRequest(
   const receivingBackends = outcome.kind === 'proxy' ? findReceivingBackends(model, outcome.upstream, request) : []
   const isBuiltIn = receivingBackends.length > 0 && receivingBackends.every(({ backend }) => isBuiltInBackend(backend))
   const builtInStatus = isBuiltIn ? 404 : undefined
-  const status = outcome.kind === 'answer' ? outcome.status : builtInStatus
+  const status = ('status' in outcome ? outcome.status : undefined) ?? builtInStatus
   const details = { status, ruleBackends, receivingBackends, server, location }
   return { ...details, ...classifyOutcome(request, trace, details, problems) }
 }
@@ -183,8 +202,8 @@ function classifyResponse(
   if (outcome.kind === 'other') return { kind: 'unknown', by: 'content' }
   if (outcome.kind === 'answer')
     return { kind: 'denied', by: status === 404 && location === undefined ? 'no-rule' : 'directive' }
-  // The only status left is the 404 of the built-in default backend.
-  if (status !== undefined) return { kind: 'denied', by: 'no-rule' }
+  if (receivingBackends.some(({ backend }) => isBuiltInBackend(backend)) && status !== undefined)
+    return { kind: 'denied', by: 'no-rule' }
   return receivingBackends.length > 0 ? { kind: 'proxied', isPassthrough: false } : { kind: 'unknown', by: 'upstream' }
 }
 

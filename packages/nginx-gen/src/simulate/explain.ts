@@ -4,6 +4,7 @@
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 import type { ConfigNode } from '../language/syntax/node.ts'
 import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
+import { findUndecided, printUndecided, responseStatus } from './undecided.ts'
 
 /**
  * Converts a trace into an `Explanation` with the outcome as its first line, followed by the steps and headers. Its
@@ -11,20 +12,27 @@ import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
  */
 export function explainRequest(trace: Trace): Explanation {
   const origin = [...new Set(trace.location.map((node) => originOf(node.source)).filter((ref) => ref !== undefined))]
-  // The simulator does not read the files of `include` directives, so the result states that assumption.
-  const includedFiles = trace.steps.flatMap(({ node }) => (node?.name === 'include' ? node.args : []))
+  const why = printAssumption(trace)
   return {
     where: 'request',
     what: printOutcome(trace.outcome),
-    ...(includedFiles.length === 0 ? {} : { why: `assuming that nothing in ${includedFiles.join(' or ')} applies` }),
+    ...(why === undefined ? {} : { why }),
     ...(origin.length === 0 ? {} : { origin }),
     steps: [
       ...trace.steps.map(explainStep),
+      ...(trace.undecided ?? []).map((part) => ({ where: 'unknown', what: printUndecided(part) })),
       ...headerSteps('response header', trace.responseHeaders),
       ...(trace.outcome.kind === 'proxy' ? headerSteps('request header', trace.outcome.headers) : []),
       ...unknownVariableSteps(trace.unknownVariables),
     ],
   }
+}
+
+function printAssumption(trace: Trace): string | undefined {
+  const includedFiles = trace.steps.flatMap(({ node }) => (node?.name === 'include' ? node.args : []))
+  if (includedFiles.length > 0) return `assuming that nothing in ${includedFiles.join(' or ')} applies`
+  const undecided = findUndecided(trace, responseStatus)
+  return undecided && `unless \`${undecided.directive}\` decides otherwise`
 }
 
 function unknownVariableSteps(names: readonly string[]): Explanation[] {
@@ -43,7 +51,7 @@ export function printOutcome(outcome: RequestOutcome): string {
         ? `answers ${outcome.status}`
         : `answers ${outcome.status} to ${outcome.location}`
     case 'proxy':
-      return `goes to ${outcome.upstream} as ${outcome.method} ${outcome.path}`
+      return `goes to ${outcome.upstream} as ${outcome.method} ${outcome.path}${outcome.status ? `, with status ${outcome.status}` : ''}`
     case 'other':
       return outcome.otherwise === undefined
         ? `is answered by ${outcome.by}`

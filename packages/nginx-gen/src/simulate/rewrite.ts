@@ -4,8 +4,10 @@
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
 import { capturesOf, compilePattern, type PatternMatch } from '../language/values/pattern.ts'
+import { markUncertainBranch, markUncertainVariable } from './snippet-effects.ts'
 import type { SourceNode } from './source-tree.ts'
-import { expandVariables, type RequestState } from './variables.ts'
+import { expandFor, markUndecided, responseHeaderPart, wholeOutcome } from './undecided.ts'
+import { expandVariables, type RequestState, withCertainty } from './variables.ts'
 
 /** The result of running the rewrite directives of one block: the request either continues or gets a response. */
 export type RewriteResult =
@@ -57,14 +59,12 @@ function runDirectives(
   for (const node of directiveNodes) {
     if (progress.stopped) return undefined
     if (node.name === 'if') {
-      if (!isConditionTrue(node, state)) continue
-      recordStep(node, 'the condition holds')
-      progress.ifBlocks.push(node)
-      const response = runDirectives(node.children, state, recordStep, progress)
+      const response = runIfBlock(node, state, recordStep, progress)
       if (response !== undefined) return response
     } else if (node.name === 'set') {
-      // Variables are stored without their leading `$`.
-      state.values.set((node.args[0] ?? '').slice(1), expandVariables(node.args[1] ?? '', state))
+      setVariable(node, state)
+    } else if (node.name === 'set_by_lua' || node.name === 'set_by_lua_file') {
+      markUncertainVariable(state, node, node)
     } else if (node.name === 'break') {
       progress.stopped = true
     } else if (node.name === 'return') {
@@ -77,11 +77,42 @@ function runDirectives(
   return undefined
 }
 
+function runIfBlock(
+  node: SourceNode,
+  state: RequestState,
+  recordStep: RecordStep,
+  progress: RewriteProgress,
+): RewriteResponse | undefined {
+  const { holds, uncertainBy } = evaluateCondition(node, state)
+  let response: RewriteResponse | undefined
+  if (holds) {
+    recordStep(node, 'the condition holds')
+    progress.ifBlocks.push(node)
+    response = runDirectives(node.children, state, recordStep, progress)
+  }
+  if (uncertainBy !== undefined) markUncertainBranch(state, node, uncertainBy)
+  return response
+}
+
+function setVariable(node: SourceNode, state: RequestState): void {
+  const [variable = '', text = ''] = node.args
+  const { value, uncertainBy } = withCertainty(node, state, () => expandVariables(text, state))
+  // Variables are stored without their leading `$`.
+  const name = variable.slice(1)
+  if (name === 'args') {
+    state.args = value
+    state.wasRewritten = true
+  } else state.values.set(name, value)
+  if (uncertainBy === undefined) state.uncertainty?.variables.delete(name)
+  else markUncertainVariable(state, node, uncertainBy)
+}
+
 function evaluateReturn(node: SourceNode, state: RequestState): RewriteResponse {
   const [first = '', second] = node.args
+  const expand = (text: string): string => expandFor(responseHeaderPart('location'), node, text, state)
   // `return URL;` without a status is a 302 redirect.
-  if (!/^\d+$/.test(first)) return { kind: 'return', status: 302, text: expandVariables(first, state), node }
-  const text = second === undefined ? undefined : expandVariables(second, state)
+  if (!/^\d+$/.test(first)) return { kind: 'return', status: 302, text: expand(first), node }
+  const text = second === undefined ? undefined : expand(second)
   return { kind: 'return', status: Number(first), text, node }
 }
 
@@ -93,12 +124,17 @@ function rewriteUri(
 ): RewriteResponse | undefined {
   const [pattern = '', replacement = '', flag] = node.args
   // The regex of `rewrite` is case-sensitive, hence `false`.
-  const match = compilePattern(pattern, false)?.exec(state.uri)
+  const compiled = compilePattern(pattern, false)
+  if (compiled === undefined) markUndecided(state, node, [wholeOutcome])
+  const match = compiled?.exec(state.uri)
   if (!match) return undefined
   storeCaptures(match, state)
-  const { path, query } = expandReplacement(replacement, state)
+  const { value, uncertainBy } = withCertainty(node, state, () => expandReplacement(replacement, state))
+  const { path, query } = value
   const isUrl = /^(?:https?:\/\/|\$scheme)/.test(replacement)
-  if (flag === 'redirect' || flag === 'permanent' || isUrl) {
+  const isRedirect = flag === 'redirect' || flag === 'permanent' || isUrl
+  if (uncertainBy) markUndecided(state, uncertainBy, [isRedirect ? responseHeaderPart('location') : wholeOutcome])
+  if (isRedirect) {
     const location = query === '' ? path : `${path}?${query}`
     return { kind: 'return', status: flag === 'permanent' ? 301 : 302, text: location, node }
   }
@@ -125,6 +161,17 @@ function expandReplacement(
   const newQuery = expandVariables(rest.join('?'), state)
   const oldQuery = replacement.endsWith('?') ? '' : state.args
   return { path: expandVariables(path, state), query: [newQuery, oldQuery].filter((query) => query !== '').join('&') }
+}
+
+/** Reports whether the request enters an `if` block. `uncertainBy` is set if that is a guess. */
+function evaluateCondition(
+  node: SourceNode,
+  state: RequestState,
+): { readonly holds: boolean; readonly uncertainBy: SourceNode | undefined } {
+  const [left = '', operator = '', right = ''] = node.args
+  const { value: holds, uncertainBy } = withCertainty(node, state, () => isConditionTrue(node, state))
+  const isUnsupported = /^!?-/.test(left) || (operator.includes('~') && compilePattern(right, false) === undefined)
+  return { holds, uncertainBy: isUnsupported ? node : uncertainBy }
 }
 
 /** Evaluates the condition of an `if`. File tests such as `-f` assume that the file does not exist. */

@@ -17,11 +17,13 @@
 
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
-import { buildResponseHeaders, runContentPhase } from './content.ts'
+import { runContentPhase } from './content.ts'
+import { type ErrorPage, findErrorPage, redirectStatuses, withPageStatus } from './error-page.ts'
 import type { LuaEffect, LuaPort } from './lua-port.ts'
 import { matchLocation, readLocation } from './match-location.ts'
 import { matchServer } from './match-server.ts'
 import { requestAfterPreread, simulateSslPreread } from './preread.ts'
+import { withRealIp } from './real-ip.ts'
 import {
   type FullRequest,
   normalizeHostHeader,
@@ -29,12 +31,15 @@ import {
   type SimulatedRequest,
   withRequestDefaults,
 } from './request.ts'
+import { buildResponseHeaders } from './response-headers.ts'
 import { type RewriteResult, runRewrite } from './rewrite.ts'
+import { markUncertainVariable, markUnsimulated } from './snippet-effects.ts'
 import { effectiveDirectives, httpDirectives, nodesNamed, type SourceNode, sourceTree } from './source-tree.ts'
 import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
+import { expandFor, markUndecided, responseHeaderPart, responseStatus, wholeOutcome } from './undecided.ts'
 import { unsupportedRegexSteps } from './unknown-patterns.ts'
 import { unreadIncludeSteps } from './unread-includes.ts'
-import { expandVariables, type RequestState } from './variables.ts'
+import { type RequestState } from './variables.ts'
 
 /** The options of `simulateRequest`. */
 export interface SimulateOptions {
@@ -110,7 +115,7 @@ function simulateHttp(
   const target = normalizeTarget(request.target, mergesSlashes)
   if (target === undefined) return earlyExitTrace(steps, { kind: 'answer', status: 400 })
   const state: RequestState = {
-    request,
+    request: withRealIp([http, server.children], request),
     http,
     serverName: matched.serverName,
     uri: target.uri,
@@ -119,6 +124,7 @@ function simulateHttp(
     captures: matched.captures,
     values: new Map(matched.captures),
     unknown: new Set(),
+    uncertainty: { parts: [], variables: new Map(), reads: [] },
   }
   return runPhases({ state, http, server, steps, options, location: [], levels: [http, server.children] })
 }
@@ -139,19 +145,33 @@ interface SimulationRun {
 /** Takes a request that a server has accepted through the remaining phases, and returns the complete trace. */
 function runPhases(run: SimulationRun): Trace {
   const { state, server, steps } = run
-  const outcome = applyErrorPages(run, runServer(run))
+  const currentVariables = (): Trace['variables'] => Object.fromEntries([...state.values].sort())
+  const firstOutcome = runServer(run)
+  const page = findErrorPage(run.levels, firstOutcome)
+  const beforeErrorPage = page && !isSnippetJump(run, page) && { outcome: firstOutcome, variables: currentVariables() }
+  const outcome = applyErrorPages(run, firstOutcome)
   // Warns about `include` directives, whose files the simulator has not read.
   steps.push(...unreadIncludeSteps(run.levels))
-  const status = outcome.kind === 'answer' ? outcome.status : undefined
+  markUnsimulated('response', run.levels, state)
+  const headers = buildResponseHeaders(run.levels, outcome, state)
+  const undecided = [...new Map(state.uncertainty?.parts.map((part) => [JSON.stringify(part), part])).values()]
   return {
     steps,
     server,
     location: run.location,
     outcome,
-    responseHeaders: buildResponseHeaders(run.levels, status, state),
-    variables: Object.fromEntries([...state.values].sort()),
+    ...headers,
+    variables: currentVariables(),
     unknownVariables: [...state.unknown].sort(),
+    ...(undecided.length > 0 && { undecided }),
+    ...(beforeErrorPage && { beforeErrorPage }),
   }
+}
+
+/** Recognizes `error_page 418 = @other; return 418;`, with which snippets choose a location. That is no failure. */
+function isSnippetJump({ steps }: SimulationRun, { node, status = 200 }: ErrorPage): boolean {
+  const cause = steps.at(-1)?.node
+  return node.isSnippet === true && status < 400 && cause?.name === 'return' && cause.isSnippet === true
 }
 
 function runServer(run: SimulationRun): RequestOutcome {
@@ -163,9 +183,12 @@ function runServer(run: SimulationRun): RequestOutcome {
 // Runs the rewrite directives of a block. The last `if` whose condition is true acts as a nested location, so its
 // settings apply from then on.
 function runBlockRewrites(run: SimulationRun, level: readonly SourceNode[]): RewriteResult {
+  markUnsimulated('entry', run.levels, run.state)
   const result = runRewrite(level, run.state, (node, what) => run.steps.push({ phase: 'rewrite', node, what }))
   const lastIf = result.ifBlocks.at(-1)
-  if (lastIf !== undefined) run.levels = [...run.levels, lastIf.children]
+  if (lastIf === undefined) return result
+  run.levels = [...run.levels, lastIf.children]
+  markUnsimulated('entry', [lastIf.children], run.state)
   return result
 }
 
@@ -225,6 +248,7 @@ function runRemainingPhases(run: SimulationRun, location: SourceNode | undefined
     if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationHeader(effect.location) }
     if (effect.kind === 'enter') return enterNamedLocation(run, effect.location)
   }
+  markUnsimulated('rewrite', levels, state)
   const denialStatus = runAccessPhase(run)
   if (denialStatus !== undefined) return { kind: 'answer', status: denialStatus }
   if (deferredResponse !== undefined) {
@@ -240,6 +264,13 @@ function runAccessPhase({ state, steps, levels }: SimulationRun): number | undef
   // `access.tag` is the tag of the check that decides the request. Only steps with that tag get a `fact`.
   for (const { node, description, result, tag } of access.checks)
     steps.push({ phase: 'access', node, what: `${result}: ${description}`, ...(tag === access.tag && { fact: tag }) })
+  const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
+  // Lua runs last in this phase, unless an earlier check has settled the matter.
+  const isSettled = satisfiesAny
+    ? access.checks.some(({ result }) => result === 'allowed')
+    : access.status !== undefined
+  if (!isSettled) markUnsimulated('access', levels, state)
+  for (const node of effectiveDirectives(levels, 'auth_request_set')) markUncertainVariable(state, node, node)
   return access.status
 }
 
@@ -247,6 +278,9 @@ function runAccessPhase({ state, steps, levels }: SimulationRun): number | undef
 function runContentHandler({ state, steps, levels }: SimulationRun, location: SourceNode | undefined): RequestOutcome {
   const locationPath = location === undefined ? undefined : readLocation(location).text
   const { node, outcome } = runContentPhase(levels, locationPath, state)
+  markUnsimulated('content', levels, state)
+  if (outcome.kind === 'other' && location !== undefined)
+    markUndecided(state, location, [responseStatus, responseHeaderPart('*')])
   steps.push({
     phase: 'content',
     node,
@@ -264,33 +298,35 @@ function traceTagOf(effect: LuaEffect): TraceStep['fact'] {
   return effect.kind === 'answer' ? effect.fact : undefined
 }
 
-// Applies `error_page`: a matching status is served again by the named location or URI. Error pages are not applied
-// recursively.
-function applyErrorPages(run: SimulationRun, outcome: RequestOutcome): RequestOutcome {
-  if (outcome.kind !== 'answer' || outcome.status < 300) return outcome
-  for (const node of effectiveDirectives(run.levels, 'error_page')) {
-    const target = node.args.at(-1) ?? ''
-    const codes = node.args.slice(0, -1).filter((arg) => !arg.startsWith('='))
-    if (!codes.includes(String(outcome.status))) continue
-    const statusOverride = node.args.find((arg) => arg.startsWith('='))
-    run.steps.push({ phase: 'error-page', node, what: `${outcome.status} is answered by ${target}` })
-    const pageOutcome = serveErrorPage(run, expandVariables(target, run.state), outcome)
-    // Without an `=` argument, a successful error page keeps the original status.
-    const isSuccess = pageOutcome.kind === 'answer' && pageOutcome.status < 300
-    if (isSuccess && statusOverride === undefined) return { ...pageOutcome, status: outcome.status }
-    return pageOutcome
+/** Applies `error_page`: a matching status is served again by a named location or URI, or redirected to a URL. */
+function applyErrorPages(run: SimulationRun, firstOutcome: RequestOutcome): RequestOutcome {
+  let outcome = firstOutcome
+  for (let round = 0; round < maxRewrites; round++) {
+    const page = findErrorPage(run.levels, outcome)
+    if (page === undefined) return outcome
+    const isRecursive = effectiveDirectives(run.levels, 'recursive_error_pages')[0]?.args[0] === 'on'
+    run.steps.push({ phase: 'error-page', node: page.node, what: `${page.errorStatus} is answered by ${page.target}` })
+    outcome = withPageStatus(page, serveErrorPage(run, page))
+    if (!isRecursive) return outcome
   }
-  return outcome
+  return { kind: 'answer', status: 500 }
 }
 
-/** Serves an error page from a named location, a URL (by redirect) or a URI. If the URI gives 404, `outcome` stays. */
-function serveErrorPage(run: SimulationRun, target: string, outcome: RequestOutcome): RequestOutcome {
+function serveErrorPage(run: SimulationRun, page: ErrorPage): RequestOutcome {
+  const { state } = run
+  const part = /^https?:/.test(page.target) ? responseHeaderPart('location') : wholeOutcome
+  const target = expandFor(part, page.node, page.target, state)
+  // The source ranges of a route apply only in its own location.
+  state.routeRules = []
   if (target.startsWith('@')) return enterNamedLocation(run, target)
-  if (!target.startsWith('/')) return { kind: 'answer', status: 302, location: target }
-  run.state.uri = target.split('?')[0] ?? target
-  run.state.wasRewritten = true
-  const pageOutcome = runLocations(run)
-  return pageOutcome.kind === 'answer' && pageOutcome.status === 404 ? outcome : pageOutcome
+  if (!target.startsWith('/')) return { kind: 'answer', status: page.redirectStatus, location: target }
+  const [uri = '', ...query] = target.split('?')
+  state.uri = uri
+  state.args = query.join('?')
+  state.wasRewritten = true
+  if (state.request.method !== 'HEAD') state.request = { ...state.request, method: 'GET' }
+  enterLocation(run, [])
+  return runServer(run)
 }
 
 function enterNamedLocation(run: SimulationRun, name: string): RequestOutcome {
@@ -308,7 +344,7 @@ function recordReturn(
   result: { readonly status: number; readonly text: string | undefined; readonly node: SourceNode },
 ): RequestOutcome {
   run.steps.push({ phase: 'rewrite', node: result.node, what: `answers ${result.status}` })
-  const isRedirect = [301, 302, 303, 307, 308].includes(result.status)
+  const isRedirect = redirectStatuses.includes(result.status)
   if (result.text === undefined) return { kind: 'answer', status: result.status }
   return isRedirect
     ? { kind: 'answer', status: result.status, location: absoluteUrl(run, result.text) }

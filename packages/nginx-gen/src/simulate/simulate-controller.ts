@@ -4,11 +4,13 @@
 
 import type { Problem } from '@kubewire/kube-model'
 import type { Model } from '../read/model/model.ts'
+import { backendsByName } from './canary.ts'
 import { type Decision, decideRequest } from './decide.ts'
 import { type GatewayBranch, type GatewayTrace, simulateGateway } from './gateway.ts'
 import { traceIngressRequest } from './ingress.ts'
 import type { SimulatedRequest } from './request.ts'
 import type { Trace } from './trace.ts'
+import { matchesHeader } from './undecided.ts'
 
 /**
  * One possible outcome of a request, with its probability and trace. A route with weighted backends has several.
@@ -73,5 +75,22 @@ function ingressBranch(
 ): RequestBranch {
   const decision = decideRequest(model, request, trace, problems)
   // `features` are the parsed annotations of the location that handles the request.
-  return { probability: 1, trace, decision, features: decision.location?.features }
+  return { probability: 1, trace: withUndecidedCanary(model, trace), decision, features: decision.location?.features }
+}
+
+/** Makes the outcome undecided if a snippet changes the header or cookie that selects a canary. */
+function withUndecidedCanary(model: Model, trace: Trace): Trace {
+  const { outcome, undecided = [] } = trace
+  if (outcome.kind !== 'proxy' || undecided.length === 0) return trace
+  const backends = backendsByName(model)
+  const { header, cookie } = backends.get(backends.get(outcome.upstream)?.alternatives[0] ?? '')?.canary ?? {}
+  const selectors = [...(header ? [header.toLowerCase()] : []), ...(cookie ? ['cookie'] : [])]
+  // The canary is chosen before the access checks.
+  const change = undecided.find(
+    (one) =>
+      one.part === 'request header' &&
+      one.followsAccess === false &&
+      selectors.some((name) => matchesHeader(one.header ?? '', name)),
+  )
+  return change ? { ...trace, undecided: [...undecided, { part: 'outcome', directive: change.directive }] } : trace
 }

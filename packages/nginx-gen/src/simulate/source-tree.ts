@@ -2,7 +2,7 @@
 // looks up directives in the result. Arguments become plain strings, and snippets (`raw` nodes) are parsed. Each node
 // keeps a reference to its source node, so that the simulator can name the Kubernetes object behind a directive.
 
-import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
+import type { Block, ConfigNode, ConfigTree } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { argumentText } from '../language/syntax/quote.ts'
 
@@ -14,6 +14,8 @@ export interface SourceNode {
   /** The code of a Lua block. */
   readonly code?: string
   readonly source: ConfigNode
+  /** True for a node of a snippet: text that was parsed, inside a configuration that was generated. */
+  readonly isSnippet?: boolean
 }
 
 // Caches the converted children of `location` blocks, because locations with equal settings share their nodes.
@@ -29,20 +31,31 @@ export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[]
       case 'comment':
         return []
       case 'raw':
-        return [...sourceTree(parseConfig(node.text, 'snippet').value, parent)]
+        return sourceTree(parseConfig(node.text, 'snippet').value, parent).map(asSnippet)
       case 'lua':
         return [{ name: node.name, args: [], children: [], code: node.code, source: node }]
       default: {
         const cached = parent === 'location' ? locationNodeCache.get(node) : undefined
         if (cached !== undefined) return cached
         const args = node.args.map((arg, index) => argumentText(arg, { directive: node.name, index, parent }))
-        const children = node.kind === 'block' ? sourceTree(node.children, node.name) : []
+        const children = node.kind === 'block' ? childrenOf(node) : []
         const converted = [{ name: node.name, args, children, source: node }]
         if (parent === 'location') locationNodeCache.set(node, converted)
         return converted
       }
     }
   })
+}
+
+function childrenOf({ name, children, position }: Block): readonly SourceNode[] {
+  const nodes = sourceTree(children, name)
+  if (position !== undefined) return nodes
+  // The renderer parses some snippets in order to adjust them. Only parsed nodes have a position.
+  return nodes.map((node) => (!node.isSnippet && 'position' in node.source ? asSnippet(node) : node))
+}
+
+function asSnippet(node: SourceNode): SourceNode {
+  return { ...node, isSnippet: true, children: node.children.map(asSnippet) }
 }
 
 // Each block's children are indexed by name on first use, because many requests are simulated against one tree. Lists

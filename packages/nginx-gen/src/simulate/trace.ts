@@ -53,6 +53,8 @@ export type RequestOutcome =
        * value.
        */
       readonly headers: { readonly [name: string]: string }
+      /** The status that the client gets instead of the backend's, if `error_page` sets one. */
+      readonly status?: number
     }
   /** Another handler serves the request, such as static files, Lua or the status page. */
   | {
@@ -61,6 +63,18 @@ export type RequestOutcome =
       /** The fallback of `try_files` if no file exists: a named location, a URI, or `=` and a status code. */
       readonly otherwise?: string
     }
+
+/** A part of a result that a snippet may change in a way that is not simulated. */
+export interface UndecidedPart {
+  /** `outcome` includes the other parts. `status` leaves the backend and its request decided. */
+  readonly part: 'outcome' | 'status' | 'response header' | 'request header'
+  /** The header's name in lower case. A final `*` matches any suffix. */
+  readonly header?: string
+  /** The directive, with its arguments unless they are Lua code. */
+  readonly directive: string
+  /** For a phase handler: true if it cannot admit a request that an access check denies. */
+  readonly followsAccess?: boolean
+}
 
 /** The result of `simulateRequest`: the steps of the request, the selected server and location, and the outcome. */
 export interface Trace {
@@ -75,6 +89,12 @@ export interface Trace {
   readonly variables: { readonly [name: string]: string }
   /** The variables that were read but whose value only a running nginx knows. They were treated as empty. */
   readonly unknownVariables: readonly string[]
+  /** The response headers that a snippet removes, written like `UndecidedPart.header`. */
+  readonly clearedHeaders?: readonly string[]
+  /** The other fields assume that the directives listed here have no effect. */
+  readonly undecided?: readonly UndecidedPart[]
+  /** The failure that an error page replaced. */
+  readonly beforeErrorPage?: Pick<Trace, 'outcome' | 'variables'>
   /** True if the request was simulated for a Gateway API listener rather than for Ingresses. */
   readonly isGateway?: boolean
 }

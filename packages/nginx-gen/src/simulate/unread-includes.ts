@@ -7,10 +7,14 @@ import type { TraceStep } from './trace.ts'
 /** Matches the standard files that ship with nginx, which neither route nor deny requests. */
 const standardIncludeFiles = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
 
+export function isStandardInclude({ args }: SourceNode): boolean {
+  return standardIncludeFiles.test(args[0] ?? '')
+}
+
 /** Returns a trace step for each `include` in the blocks that the request entered, except for standard files. */
 export function unreadIncludeSteps(levels: readonly (readonly SourceNode[])[]): readonly TraceStep[] {
   return levels
     .flatMap((level) => nodesNamed(level, 'include'))
-    .filter(({ args }) => !standardIncludeFiles.test(args[0] ?? ''))
+    .filter((node) => !isStandardInclude(node))
     .map((node) => ({ phase: 'server', node, what: `the included file ${node.args[0]} was not read` }))
 }

@@ -4,14 +4,17 @@
 // Source: nginx ngx_http_variables.c, ngx_http_map_module, ngx_http_geo_module.
 
 import { contains, parseIp } from '@kubewire/kube-model'
+import { captureGroupNames } from '../language/syntax/snippet.ts'
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
+import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { parseAddressRange } from './address.ts'
 import { type FullRequest, normalizeHostHeader } from './request.ts'
 import { nodesNamed, type SourceNode } from './source-tree.ts'
+import type { UndecidedPart } from './trace.ts'
 
 /** The mutable state of one simulated request. */
 export interface RequestState {
-  readonly request: FullRequest
+  request: FullRequest
   /** The parsed directives of the `http` block, which has the `map` and `geo` definitions. */
   readonly http: readonly SourceNode[]
   serverName: string
@@ -35,6 +38,42 @@ export interface RequestState {
    * without a reload. They are checked after those in nginx.conf.
    */
   routeRules?: readonly SourceNode[]
+  /** For the simulator's own use. */
+  readonly uncertainty?: {
+    readonly parts: UndecidedPart[]
+    /** The variables whose simulated value is a guess, each with the snippet directive that makes it one. */
+    readonly variables: Map<string, SourceNode>
+    /** The name of such a variable, or of an unknown one, for each time that it was read. */
+    readonly reads: string[]
+  }
+}
+
+/**
+ * Evaluates part of `node`. If that reads a value that only a running nginx knows, `uncertainBy` is the snippet
+ * directive responsible: the one that set the variable, or else `node`.
+ */
+export function withCertainty<T>(
+  node: SourceNode,
+  state: RequestState,
+  evaluate: () => T,
+): { readonly value: T; readonly uncertainBy?: SourceNode | undefined } {
+  const { reads = [], variables } = state.uncertainty ?? {}
+  const start = reads.length
+  const value = evaluate()
+  for (const name of reads.slice(start)) {
+    if (variables?.has(name)) return { value, uncertainBy: variables.get(name) }
+    // A variable that only an unexecuted directive assigns is certainly empty.
+    if (node.isSnippet && !assignedVariables(state.http).has(name)) return { value, uncertainBy: node }
+  }
+  return { value }
+}
+
+const assignedVariables = memoizeByIdentity((http: readonly SourceNode[]) => new Set(http.flatMap(assignedIn)))
+
+function assignedIn({ name, args, children }: SourceNode): readonly string[] {
+  if (name === 'set') return [(args[0] ?? '').slice(1)]
+  const captures = ['if', 'location', 'rewrite'].includes(name) ? args.flatMap(captureGroupNames) : []
+  return [...captures, ...children.flatMap(assignedIn)]
 }
 
 /**
@@ -51,7 +90,9 @@ export function expandVariables(text: string, state: RequestState): string {
 /** Returns the value of a variable. An unknown variable is empty, and is added to `state.unknown`. */
 export function variableValue(name: string, state: RequestState): string {
   if (/^\d+$/.test(name)) return state.captures.get(name) ?? ''
-  const value = state.values.get(name) ?? mapOrGeoValue(name, state) ?? builtInValue(name, state)
+  const value = state.values.get(name) ?? mapOrGeoValue(name, state) ?? builtInValue(name.toLowerCase(), state)
+  if (value === undefined || placeholderVariables.has(name) || state.uncertainty?.variables.has(name))
+    state.uncertainty?.reads.push(name)
   if (value !== undefined) return value
   state.unknown.add(name)
   return ''
@@ -67,8 +108,11 @@ function builtInValue(name: string, state: RequestState): string | undefined {
   return undefined
 }
 
+/** The variables below whose value differs from that of a running nginx. */
+const placeholderVariables: ReadonlySet<string> = new Set(['hostname', 'remote_port'])
+
 /** The built-in variables with a fixed name. Those that the simulator has no input for get a placeholder. */
-const fixedNameVariables: { readonly [name: string]: (state: RequestState) => string } = {
+const fixedNameVariables: { readonly [name: string]: (state: RequestState) => string | undefined } = {
   args: (state) => state.args,
   binary_remote_addr: (state) => state.request.clientAddress,
   content_length: (state) => state.request.headers.get('content-length') ?? '',
@@ -89,7 +133,7 @@ const fixedNameVariables: { readonly [name: string]: (state: RequestState) => st
   realip_remote_addr: (state) => state.request.proxyAddress ?? state.request.clientAddress,
   remote_addr: (state) => state.request.clientAddress,
   remote_port: () => '40000',
-  remote_user: () => '',
+  remote_user: (state) => (state.request.headers.has('authorization') ? undefined : ''),
   request: (state) => `${state.request.method} ${state.request.target} HTTP/1.1`,
   request_method: (state) => state.request.method,
   request_uri: (state) => state.request.target,
@@ -122,13 +166,17 @@ function cookieValue(name: string, header: string): string {
 }
 
 function mapOrGeoValue(name: string, state: RequestState): string | undefined {
-  for (const map of nodesNamed(state.http, 'map')) {
-    if (map.args[1] === `$${name}`) return mapValue(map, state)
-  }
-  for (const geo of nodesNamed(state.http, 'geo')) {
-    if (geo.args.at(-1) === `$${name}`) return geoValue(geo, state)
-  }
-  return undefined
+  const defines = ({ args }: SourceNode): boolean => args.at(-1) === `$${name}`
+  const block = nodesNamed(state.http, 'map').find(defines) ?? nodesNamed(state.http, 'geo').find(defines)
+  if (block === undefined) return undefined
+  const unread = block.isSnippet ? block.children.find((entry) => isUnreadEntry(block, entry)) : undefined
+  if (unread !== undefined) state.uncertainty?.variables.set(name, unread)
+  return block.name === 'map' ? mapValue(block, state) : geoValue(block, state)
+}
+
+function isUnreadEntry(block: SourceNode, { name }: SourceNode): boolean {
+  if (block.name === 'geo') return name !== 'default' && parseAddressRange(name) === undefined
+  return name === 'include' || (name.startsWith('~') && compilePattern(name.replace(/^~\*?/, ''), false) === undefined)
 }
 
 // Evaluates a `map`. It tries exact keys (case-insensitively), then wildcards if the map has `hostnames`, then regexes

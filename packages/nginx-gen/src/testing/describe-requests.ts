@@ -5,7 +5,7 @@ import { printExplanation } from '@kubewire/kube-model'
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import { type SimulateOptions, simulateRequest } from '../simulate/run.ts'
-import { expectationTextsOf, readRequest } from './read-request.ts'
+import { expectationTextsOf, readRequest, throwIfUndecided } from './read-request.ts'
 import type { RequestRow } from './request-row.ts'
 
 /** A parsed or generated nginx.conf, or a function that returns one when each test runs. */
@@ -33,6 +33,7 @@ export function describeRequests(
     for (const [request, answer, title] of rows) {
       test(title, () => {
         const trace = simulateRequest(typeof tree === 'function' ? tree() : tree, readRequest(request), options)
+        throwIfUndecided(trace, answer)
         // One outcome satisfies several answers, such as `302 /login` and `302`. The most specific comes first.
         const actualAnswers = expectationTextsOf(trace.outcome)
         if (actualAnswers.includes(answer)) return

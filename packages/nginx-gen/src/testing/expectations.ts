@@ -75,7 +75,8 @@ export function matchingExpectations(
       `backend ${name}`,
       `backend ${name} ${outcome.path}`,
     ])
-    return isBuiltInBackend(backend) ? ['404', ...expectations] : expectations
+    const status = outcome.status ?? (isBuiltInBackend(backend) ? 404 : undefined)
+    return status === undefined ? expectations : [String(status), ...expectations]
   })
 }
 

@@ -7,6 +7,7 @@ import { normalizeMatcherInput, withoutUndefined } from '@kubewire/kube-model/in
 import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
+import { inferControllerOptions } from '../read/flags/infer-options.ts'
 import type { Model } from '../read/model/model.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import { simulateController } from '../simulate/simulate-controller.ts'
@@ -43,7 +44,7 @@ export interface IngressUnderTest {
  * Simulates an ingress controller with these objects. Missing endpoints and a missing IngressClass are inferred, as the
  * `kubewire` command does.
  *
- * @param options - the controller's flags, with the defaults of ingress-nginx
+ * @param options - the controller's flags; by default those of its workload among the objects, or else of ingress-nginx
  * @param isAlone - whether to assume that there is no other ingress controller. If false, `doubt` gives a reason for a
  * host that another controller may serve, and the test assertion `.not.toServe` then throws. By default it is true if
  * `options.ingressClass` names the class to simulate.
@@ -55,7 +56,9 @@ export function ingressOf(
   options: Partial<ControllerOptions> = {},
   isAlone: boolean = options.ingressClass !== undefined,
 ): IngressUnderTest {
-  const inferred = manifestSnapshot(normalizeMatcherInput(objects), options)
+  const manifests = normalizeMatcherInput(objects)
+  const flags = withoutUndefined(inferControllerOptions(manifests, options).options)
+  const inferred = manifestSnapshot(manifests, flags)
   const {
     value: model,
     problems,
@@ -63,7 +66,7 @@ export function ingressOf(
     refused: rejected,
   } = translateCluster(inferred.snapshot, {
     gateway: offlineGatewayOptions,
-    ...withoutUndefined(options),
+    ...flags,
   })
   return {
     model,

@@ -12,7 +12,7 @@ import { simulateController } from '../simulate/simulate-controller.ts'
 import type { Trace } from '../simulate/trace.ts'
 import { describeOutcome, matchingExpectations, normalizeExpectation } from './expectations.ts'
 import type { IngressUnderTest } from './ingress-of.ts'
-import { readRequest } from './read-request.ts'
+import { readRequest, throwIfUndecided } from './read-request.ts'
 import type { ExpectedAnswer } from './request-row.ts'
 
 /** The `toServe` matcher, to pass to `expect.extend` in Jest or Vitest. */
@@ -30,6 +30,7 @@ function toServe(
   const expected = normalizeExpectation(controller, answer)
   // `undefined` lets the host select the Gateway. The callback simulates the Ingresses.
   const simulation = simulateController(controller.model, request, undefined, () => controller.request(request))
+  for (const { trace } of simulation.branches) throwIfUndecided(trace, expected)
   // Each outcome is the list of all expectations that would match it.
   const outcomes = simulation.branches.flatMap((branch) => matchingExpectations(controller, branch))
   const pass = outcomes.some((expectations) => expectations.includes(expected))

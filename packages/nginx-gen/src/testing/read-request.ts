@@ -3,7 +3,8 @@
 // the form of such expectations.
 
 import type { SimulatedRequest } from '../simulate/request.ts'
-import type { RequestOutcome } from '../simulate/trace.ts'
+import type { RequestOutcome, Trace } from '../simulate/trace.ts'
+import { findUndecided, printUndecided, responseHeaderPart, responseStatus } from '../simulate/undecided.ts'
 
 /** Parses `[METHOD ][http[s]://]host/path` into a request. An object is returned unchanged. */
 export function readRequest(text: string | SimulatedRequest): SimulatedRequest {
@@ -27,7 +28,11 @@ export function expectationTextsOf(outcome: RequestOutcome): readonly string[] {
     case 'refused':
       return ['refused']
     case 'proxy':
-      return [`backend ${outcome.upstream} ${outcome.path}`, `backend ${outcome.upstream}`]
+      return [
+        `backend ${outcome.upstream} ${outcome.path}`,
+        `backend ${outcome.upstream}`,
+        ...(outcome.status ? [String(outcome.status)] : []),
+      ]
     case 'answer':
       return outcome.location === undefined
         ? [String(outcome.status)]
@@ -35,4 +40,14 @@ export function expectationTextsOf(outcome: RequestOutcome): readonly string[] {
     case 'other':
       return [outcome.by]
   }
+}
+
+/** Throws if a snippet leaves undecided what the expectation is about. */
+export function throwIfUndecided(trace: Trace, expected: string): void {
+  // The name of a handler is known, although its response is not.
+  if (trace.outcome.kind === 'other' && trace.outcome.by === expected && findUndecided(trace)?.followsAccess) return
+  const undecided =
+    findUndecided(trace, /^\d/.test(expected) ? responseStatus : undefined) ??
+    (/^\d+ /.test(expected) ? findUndecided(trace, responseHeaderPart('location')) : undefined)
+  if (undecided !== undefined) throw new Error(`the answer is not known: ${printUndecided(undecided)}`)
 }

@@ -6,7 +6,7 @@
 
 import { joinHostPort, type ObjectRef, printPercent, printRef } from '@kubewire/kube-model'
 import { type Backend, printOutcome, type ServingBackend, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
-import { type Decision, isBuiltInBackend } from '@kubewire/nginx-gen/internal'
+import { type Decision, findUndecided, isBuiltInBackend, printUndecided } from '@kubewire/nginx-gen/internal'
 import type { ObjectIndex } from './object-index.ts'
 import { type Card, type CardLine, cardDefaults, type ResultTone, type TraceResult, type Wire } from './path.ts'
 
@@ -139,6 +139,8 @@ export function summarizeDecision(
   const service = decision.receivingBackends[0]?.backend.service
   const text = printOutcome(outcome.kind === 'proxy' && service ? { ...outcome, upstream: printRef(service) } : outcome)
   const headline = `${text.charAt(0).toUpperCase()}${text.slice(1)}`
+  const undecided = findUndecided(trace)
+  if (undecided !== undefined) return { headline, tone: 'plain', remarks: [printUndecided(undecided), ...remarks] }
   switch (decision.kind) {
     case 'proxied':
       return { headline, tone: 'good', remarks }

@@ -4,7 +4,7 @@
 // (`answer`). The caller reports the effects that differ between the two sets.
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
-import { controllerConfigMaps } from '../../input/controller-config-map.ts'
+import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../input/find-controller.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { effectPerField } from '../report/effect.ts'

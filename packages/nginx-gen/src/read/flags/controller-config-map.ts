@@ -1,5 +1,4 @@
-// Finds the ConfigMap that has the ingress controller's settings among a cluster's objects. find-controller.ts uses it
-// if neither the user nor the controller's arguments name one.
+// Finds the ConfigMap that has the ingress controller's settings among a cluster's objects.
 
 import { type ClusterSnapshot, type ConfigMap, keyOf, sortedObjects } from '@kubewire/kube-model'
 
