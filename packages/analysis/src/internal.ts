@@ -66,6 +66,7 @@ export { checkNodeName, localAddresses, proxyOptionsOf, selectedNodeOf } from '.
 export { missingSecrets, type SecretName } from './input/referenced-secrets.ts'
 export { selectInput, selectInputs } from './input/select-input.ts'
 export { type ServedRule, type ServedStream, servedRules, servedStreams } from './input/served-routes.ts'
+export { listServiceEntryPoints } from './input/service-entry-points.ts'
 export { endpointSlicesOf, readyEndpoints } from './input/slices-of.ts'
 export { resolveOtherGateways } from './input/spec-gateways.ts'
 export { hostnamesInText, vendorRouteKinds } from './input/vendor-objects.ts'

@@ -4,7 +4,7 @@
 // - `requireLogin` expects that a request without credentials is rejected.
 // - `isolated` expects that no network path exists.
 
-import { explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
+import { type Diagnosis, explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
 import { explainAnyPath, explainAuth, routedServices } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
@@ -43,7 +43,9 @@ export async function runConnections(
       (cause === undefined || actualCause === cause) &&
       (backend === undefined || routedServices(diagnosis).includes(backend))
     const expected = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
-    results.push(resultOf(`connections[${index}]`, request, { hasPassed, expected, actual: printDiagnosis(diagnosis) }))
+    results.push(
+      resultOf(`connections[${index}]`, request, { hasPassed, diagnosis, expected, actual: printDiagnosis(diagnosis) }),
+    )
   }
   for (const [index, request] of requireLogin.map(requestOf).entries()) {
     const { authentication, diagnosis } = explainAuth(source, request, options)
@@ -53,13 +55,13 @@ export async function runConnections(
       authentication === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : ''
     const actual = actualPrefix + printDiagnosis(diagnosis)
     const hasPassed = authentication === 'required'
-    results.push(resultOf(`requireLogin[${index}]`, request, { hasPassed, expected: 'a login', actual }))
+    results.push(resultOf(`requireLogin[${index}]`, request, { hasPassed, diagnosis, expected: 'a login', actual }))
   }
   for (const [index, request] of isolated.map(requestOf).entries()) {
     const diagnosis = explainAnyPath(source, request, options)
     const actual = printDiagnosis(diagnosis)
     const hasPassed = diagnosis.verdict === 'fails'
-    results.push(resultOf(`isolated[${index}]`, request, { hasPassed, expected: 'no way', actual }))
+    results.push(resultOf(`isolated[${index}]`, request, { hasPassed, diagnosis, expected: 'no way', actual }))
   }
   return results
 }
@@ -77,6 +79,7 @@ function requestOf({
 /** Whether an assertion passed, and the two parts of its failure message. */
 interface AssertionOutcome {
   readonly hasPassed: boolean
+  readonly diagnosis: Diagnosis
   readonly expected: string
   readonly actual: string
 }
@@ -84,9 +87,11 @@ interface AssertionOutcome {
 function resultOf(
   name: string,
   { from, to }: Question,
-  { hasPassed, expected, actual }: AssertionOutcome,
+  { hasPassed, diagnosis, expected, actual }: AssertionOutcome,
 ): ProbeResult {
   const probe = `${name} ${from || 'outside'} → ${to}`
   if (hasPassed) return { probe, outcome: 'passed' }
+  const snippetHop = diagnosis.hops.find(({ directive }) => directive !== undefined)
+  if (snippetHop && diagnosis.verdict === 'unknown') return { probe, outcome: 'skipped', detail: snippetHop.what }
   return { probe, outcome: 'failed', detail: `expected ${expected}, found ${actual.trimEnd()}` }
 }

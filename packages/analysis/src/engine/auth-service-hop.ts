@@ -39,7 +39,7 @@ export function authServiceHop(
     context.notes.add(`for clients that need a session, ${what}`)
   }
   // Simulate the request without credentials, to see whether its sign-in URL is protected by the same `auth-url`.
-  const page = findLoopingSignInUrl(...prepareSimulation(model, { ...request, credentials: [] }))
+  const page = findLoopingSignInUrl(...prepareSimulation(model, { ...request, credentials: [] }, 'assumed'))
   if (page === undefined) return undefined
   const what = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
   // A client that already has a session is not sent to the sign-in page, so for it the loop only adds a note.

@@ -7,12 +7,13 @@ import type { Model } from '@kubewire/nginx-gen'
 import { memoizeByIdentity } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
+import { isExposedService } from '../input/service-entry-points.ts'
 import { findControllerPods, findControllerServices, gatewayOfService } from './controller-pods.ts'
 
 type SnapshotAndObjects = Pick<Input, 'snapshot' | 'objects'>
 
 /**
- * Groups the LoadBalancer and NodePort Services by what they expose. The key is like `Gateway shop/edge` for a Gateway,
+ * Groups the exposed Services by what they expose. The key is like `Gateway shop/edge` for a Gateway,
  * `controller` for the ingress controller, or `other` for anything else. The result is cached for each input and set of
  * controller options.
  */
@@ -21,9 +22,7 @@ const exposedServicesByTarget = memoizeByIdentity(({ snapshot, objects }: Snapsh
     // `true` looks for the Pods of an nginx-based controller, as opposed to another product such as Traefik.
     const pods = findControllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
     const controllerServices = findControllerServices({ snapshot }, pods)
-    const exposed = [...snapshot.services].filter(
-      ({ spec }) => spec?.type === 'LoadBalancer' || spec?.type === 'NodePort',
-    )
+    const exposed = [...snapshot.services].filter(isExposedService)
     return groupBy(exposed, (service) => {
       const gateway = gatewayOfService(service)
       if (gateway !== undefined) return printRef(gateway)
@@ -33,7 +32,7 @@ const exposedServicesByTarget = memoizeByIdentity(({ snapshot, objects }: Snapsh
 )
 
 /**
- * Returns the LoadBalancer and NodePort Services through which clients reach nginx: those of `gateway` if it is given
+ * Returns the exposed Services through which clients reach nginx: those of `gateway` if it is given
  * and has any, and otherwise those of the ingress controller.
  */
 export function servicesExposingNginx(

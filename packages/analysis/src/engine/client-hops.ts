@@ -4,8 +4,8 @@
 // `credentials` are undefined if the user did not give them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import { defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
-import type { Decision } from '@kubewire/nginx-gen/internal'
+import { defaultBackendName, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
+import { type Decision, findUndecided, printUndecided } from '@kubewire/nginx-gen/internal'
 import { allowsWholeIpFamily } from '../input/access.ts'
 import { memoizeByIdentity } from '../input/completeness.ts'
 import { prepareModelForSimulation, type RequestAccessControls, withDummyPassword } from './auth-requirements.ts'
@@ -26,28 +26,56 @@ export type FieldLocator = (
   protection: Credential['kind'] | 'allow list' | 'deny list',
 ) => Pick<HopProblem, 'object' | 'field'>
 
-/**
- * Returns a cached copy of the model, which is the nginx configuration as data. The first predicate keeps every server.
- * The second gives an endpoint to every backend except the default backend.
- */
-const withDummyEndpoints = memoizeByIdentity((model: Model) =>
-  prepareModelForSimulation(
+/** What a simulation assumes, so that a request gets as far as the access checks. */
+interface Assumptions {
+  /** Without an endpoint, nginx answers 503 first. */
+  readonly hasEndpoints: boolean
+  readonly hasCertificate: boolean
+}
+
+const preparedModels = memoizeByIdentity((_: Model) => new Map<string, Model>())
+
+function prepareModel(model: Model, { hasEndpoints, hasCertificate }: Assumptions): Model {
+  if (!hasEndpoints && !hasCertificate) return model
+  const { servers, backends } = prepareModelForSimulation(
     model,
     () => true,
-    ({ name }) => name !== defaultBackendName,
-  ),
-)
+    ({ name }) => hasEndpoints && name !== defaultBackendName,
+  )
+  return { ...model, backends, servers: hasCertificate ? servers : model.servers }
+}
 
 /**
- * Returns the model and request to simulate. A client without an address gets a sample address on the internet.
+ * Returns the model and request to simulate. A client without an address gets a sample address on the internet. One
+ * with known credentials passes every login; its credentials are checked separately, by `authHops`.
  *
- * If the client's credentials are known, the simulation must reach the access checks. The backends then get endpoints,
- * because nginx would otherwise answer 503 first. The request gets a dummy password, so that it passes basic
- * authentication. The real credentials are checked separately, by `authHops`.
+ * @param endpoints - `assumed` gives an endpoint to every backend except the default backend
  */
-export function prepareSimulation(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
+export function prepareSimulation(
+  model: Model,
+  request: WebRequest,
+  endpoints: 'actual' | 'assumed',
+): readonly [Model, SimulatedRequest] {
+  const assumptions = { hasEndpoints: endpoints === 'assumed', hasCertificate: request.credentials !== undefined }
+  const key = JSON.stringify(assumptions)
+  const prepared = preparedModels(model).get(key) ?? prepareModel(model, assumptions)
+  preparedModels(model).set(key, prepared)
   const simulated = { ...request, clientAddress: request.clientIp?.text ?? sampleInternetAddress }
-  return request.credentials ? [withDummyEndpoints(model), withDummyPassword(simulated)] : [model, simulated]
+  return [prepared, request.credentials ? withDummyPassword(simulated) : simulated]
+}
+
+/**
+ * Returns an `unknown` hop if a snippet leaves the outcome undecided. With `followsAccess`, a denial by the access
+ * checks is certain all the same.
+ */
+export function findSnippetHop(
+  trace: Trace,
+  object: ObjectRef,
+): { readonly hop: Hop; readonly followsAccess: boolean } | undefined {
+  const undecided = findUndecided(trace)
+  if (undecided === undefined) return undefined
+  const hop = unknownHop('route', { what: printUndecided(undecided), object, fix: 'try the request' })
+  return { hop: { ...hop, directive: undecided.directive }, followsAccess: undecided.followsAccess ?? false }
 }
 
 /**
@@ -88,9 +116,13 @@ function addressMayReplaceCredentials(access: RequestAccessControls, { credentia
 }
 
 /** Returns a failing hop if the client is known to lack a required credential. */
-export function authHops(auth: AuthPolicy, { credentials }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
+export function authHops(auth: AuthPolicy, { credentials, scheme }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
   const unmet = credentials && unmetRequirement(auth, credentials)
-  if (unmet === undefined) return []
+  if (unmet === undefined) {
+    if (scheme === 'https' || !auth.requirements?.some(({ kind }) => kind === 'client certificate')) return []
+    const what = 'the URL needs a client certificate, which plain HTTP cannot carry'
+    return [failingHop('route', { ...fieldOf('client certificate'), what, fix: 'use HTTPS', needsLogin: true })]
+  }
   const what = `the URL needs a login: it ${printUnmetRequirement(unmet)}`
   return [
     failingHop('route', {

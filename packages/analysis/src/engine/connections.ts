@@ -5,6 +5,7 @@
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/known-pods.ts'
 import { declaredPorts } from '../input/pod-ports.ts'
+import { isExposedService } from '../input/service-entry-points.ts'
 import { allMatch, type FlowEnd, typicalDnsPod } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { peerOf } from './peers.ts'
@@ -19,7 +20,7 @@ export interface Callee {
   readonly protocol: string
   /** One endpoint for each workload behind the destination. */
   readonly endpoints: readonly { readonly peer: FlowEnd; readonly port: number }[]
-  /** True for a NodePort or LoadBalancer Service. */
+  /** True if clients outside the cluster can address the Service. */
   readonly isExposed?: boolean
   readonly service?: Service
 }
@@ -64,13 +65,13 @@ export function indexClientPods({ pods }: ExplainContext): ReadonlyMap<string, K
 export function buildCallees(context: ExplainContext): ReadonlyMap<string, Callee> {
   const callees = new Map<string, Callee>()
   for (const service of sortedObjects(context.snapshot.services)) {
-    const { ports = [], type } = service.spec ?? {}
+    const { ports = [] } = service.spec ?? {}
     for (const port of ports) {
       const { protocol = 'TCP' } = port
       const destinationName = printRef(refOf(service, 'Service'))
       const protocolAndPort = `${protocol} ${port.port}`
       const endpoints = workloadEndpoints(context, service, port)
-      const isExposed = type === 'LoadBalancer' || type === 'NodePort'
+      const isExposed = isExposedService(service)
       if (endpoints.length > 0)
         callees.set(`${destinationName} ${protocolAndPort}`, {
           destinationName,

@@ -7,7 +7,15 @@ import { type Input, isUnreadableInput } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
 import { followInEachCreationOrder } from './creation-orders.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { type Diagnosis, decidingHop, type Hop, type HopWithCandidateFixes, unknownHop, verdictOf } from './hop.ts'
+import {
+  bestByVerdict,
+  type Diagnosis,
+  decidingHop,
+  type Hop,
+  type HopWithCandidateFixes,
+  unknownHop,
+  verdictOf,
+} from './hop.ts'
 import { runPlan } from './hops.ts'
 import { simulateDnsLookup } from './look-up.ts'
 import { resolveServiceName } from './named-service-step.ts'
@@ -15,7 +23,7 @@ import { isExternalClient } from './peers.ts'
 import { nextStep, type PendingStep, type StepPlan, splitTraffic } from './plan.ts'
 import { buildWebRequest } from './proxy-service.ts'
 import { followPublishedHost } from './publications.ts'
-import { bestByVerdict, findPublishedPaths } from './published-paths.ts'
+import { findPublishedPaths } from './published-paths.ts'
 import { parseConnectionTarget, type Question } from './read-question.ts'
 import { resolveClients } from './resolve-clients.ts'
 

@@ -32,7 +32,7 @@ export function checkSourceRanges(
   // The Gateway's parameters apply only if ingress-ts serves it.
   const simulatedAccess = nginxModel && access
   // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
-  const mayBeExempt = simulatedAccess?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
+  const mayBeExempt = simulatedAccess?.satisfiesAny || isAcmeChallenge(path)
   // A list in the Gateway's parameters replaces the ConfigMap key of the same name.
   const nginxList = (
     key: string,
@@ -65,6 +65,11 @@ export function checkSourceRanges(
     { ...nginxList('block-cidrs'), isDenylist: true, isDenialCertain: !mayBeExempt },
   ]
   return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
+}
+
+/** Reports whether a solver's route, which exists only during a challenge, may take a request for this path. */
+export function isAcmeChallenge(path: string): boolean {
+  return path.startsWith('/.well-known/acme-challenge/')
 }
 
 /** An allowlist or denylist of source ranges, with the object and field that configure it. */

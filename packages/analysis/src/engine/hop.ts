@@ -44,6 +44,8 @@ export interface Hop {
   readonly needsLogin?: boolean
   /** The source ranges that deny the client, or might. */
   readonly ranges?: readonly string[]
+  /** The directive of an nginx snippet that cannot be simulated, if that makes the verdict `unknown`. */
+  readonly directive?: string
 }
 
 /** A backend that may receive the connection. */
@@ -151,11 +153,19 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
   return decidingHop(hops)?.verdict ?? 'reaches'
 }
 
+/** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
+export function bestByVerdict<T extends { readonly hops: readonly Hop[] }>(paths: readonly T[]): T | undefined {
+  return (['reaches', 'partly', 'unknown', 'fails'] as const)
+    .map((verdict) => paths.find(({ hops }) => verdictOf(hops) === verdict))
+    .find(Boolean)
+}
+
 /**
  * Returns the Services to which the request is sent, as `svc/NAMESPACE/NAME`. Includes Services that are not in the
- * input. The list is empty if the verdict is `fails`.
+ * input. The list is empty if the verdict is `fails`, or if a snippet may send the request elsewhere.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
+  if (verdict === 'fails' || hops.some(({ directive }) => directive !== undefined)) return []
   // `backends` may omit a Service that is missing from the input, but the hops after the last routing step name it.
   const afterRoute = hops
     .slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1)
@@ -164,7 +174,7 @@ export function routedServices({ verdict, hops, backends = [] }: Diagnosis): rea
     ...backends.flatMap(({ service }) => service ?? []),
     ...afterRoute.filter(({ kind }) => kind === 'Service'),
   ]
-  return verdict === 'fails' ? [] : services.map(({ namespace, name }) => `svc/${namespace}/${name}`)
+  return services.map(({ namespace, name }) => `svc/${namespace}/${name}`)
 }
 
 /** Appends `rest()` to a path, unless the path has already failed. */

@@ -13,15 +13,15 @@ import {
   type ResolvedRule,
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
-import { simulateController } from '@kubewire/nginx-gen/internal'
+import { type RequestBranch, simulateController } from '@kubewire/nginx-gen/internal'
 import { completenessAdvice } from '../input/completeness.ts'
 import { routeManifest } from '../input/gateway-input.ts'
 import { backendRefsWithWeight } from '../input/served-routes.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { externalAuthRequirements, extractAccessControls } from './auth-requirements.ts'
-import { accessControlHops, addSnatWarning, authHops, prepareSimulation } from './client-hops.ts'
+import { accessControlHops, addSnatWarning, authHops, findSnippetHop, prepareSimulation } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { unevaluatedAuthHops } from './gateway-access.ts'
+import { isAcmeChallenge, unevaluatedAuthHops } from './gateway-access.ts'
 import {
   checkListener,
   checkRouteAttachment,
@@ -30,7 +30,15 @@ import {
   type ParentGateway,
 } from './gateway-checks.ts'
 import { checkRouteStatus } from './gateway-status.ts'
-import { combineTrafficShares, continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
+import {
+  combineTrafficShares,
+  continueUnlessFailed,
+  failingHop,
+  type Hop,
+  passingHop,
+  unknownHop,
+  verdictOf,
+} from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
 import { planRouteBackends, printBackendRefs } from './route-backends.ts'
@@ -171,20 +179,37 @@ function accessCheckHops(
     const isDecided = hops.length > 0 || hasOnlyAuthFilters
     return request.credentials && isDecided ? hops : undefined
   }
-  const simulation = simulateController(...prepareSimulation(nginxModel, request), keyOf(gateway.object))
+  const simulation = simulateController(...prepareSimulation(nginxModel, request, 'assumed'), keyOf(gateway.object))
   // There is one branch for each weighted backend of the rule.
   const paths = simulation.branches.map((branch) => {
     const access = extractAccessControls(nginxModel, request, branch, simulation.gatewayTrace)
     // Warn if source ranges are configured, but nginx may see a node's address instead of the client's.
     addSnatWarning(context, nginxModel, access, gateway.ref)
     const hops = accessControlHops(access, branch.decision, request, () => origin)
+    const snippet = findSnippetHop(branch.trace, origin.object)
+    if (snippet !== undefined) return snippet.followsAccess ? [...hops, snippet.hop] : [snippet.hop]
+    const responseHop = ownResponseHop(branch, origin.object)
+    if (responseHop !== undefined) return [responseHop]
     // nginx denies the request for a reason other than the client's address or credentials, so the result is not known.
     return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
   })
+  if (!paths.every((hops) => hops !== undefined)) return undefined
   // `combineTrafficShares` picks the worst result among the backends, and marks a failure as partial if only some fail.
-  return request.credentials && paths.every((hops) => hops !== undefined)
-    ? combineTrafficShares(paths, 'backends')
-    : undefined
+  const hops = combineTrafficShares(paths, 'backends')
+  const isDenied = verdictOf(hops) === 'fails' && !isAcmeChallenge(request.path)
+  const holdsForAnyCredentials = isDenied || hops.some(({ directive }) => directive !== undefined)
+  return request.credentials || holdsForAnyCredentials ? hops : undefined
+}
+
+/** Returns a hop if a directive answers in place of the rule, as with `block-user-agents` or a snippet. */
+function ownResponseHop({ trace, decision }: RequestBranch, object: ObjectRef): Hop | undefined {
+  const isDenied = decision.kind === 'denied' && decision.by === 'directive'
+  const isByDirective = trace.steps.some(
+    ({ node }) => node?.name === 'return' || (node?.isSnippet && node.name === 'rewrite'),
+  )
+  if (!isByDirective || !(isDenied || decision.kind === 'redirected')) return undefined
+  const what = `the controller itself answers ${decision.originalStatus ?? decision.status}`
+  return failingHop('route', { what, object, fix: 'see kubewire ingress explain' })
 }
 
 /**

@@ -12,7 +12,7 @@ import { type Decision, type RequestBranch, simulateIngressesOnly } from '@kubew
 import type { InferredController } from '../input/find-controller.ts'
 import { explainHttpOutcome } from '../layers/http-request.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
-import { prepareSimulation } from './client-hops.ts'
+import { findSnippetHop, prepareSimulation } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { checkTlsSecretExists } from './handshake.ts'
 import { type Hop, passingHop, unknownHop, verdictOf } from './hop.ts'
@@ -25,7 +25,7 @@ import {
 } from './ingress-rules.ts'
 import { checkNginxAccess } from './nginx-access.ts'
 import { hostOwnershipHop, noServedPathHop, rejectedIngressHop } from './nginx-no-rule.ts'
-import { nextStep, type RouteResult, type StepPlan, splitTraffic } from './plan.ts'
+import { continueAfter, nextStep, type RouteResult, type StepPlan, splitTraffic } from './plan.ts'
 import { buildIngressBackendRequest, readResponseLimits } from './sent-request.ts'
 import type { WebRequest } from './web-request.ts'
 
@@ -45,9 +45,38 @@ export function routeByNginx(
   from: FlowEnd,
   request: WebRequest,
 ): RouteResult {
+  const routing = { controller, ingresses, closestIngress, from, request }
+  const result = simulateRoute(context, routing, request.credentials ? 'assumed' : 'actual')
+  if (!result.lacksEndpoints) return result
+  // If only the input lacks the backend's endpoints, nginx does not answer 503, and goes on to the access checks.
+  const reconsider = (hops: readonly Hop[]): StepPlan => {
+    if (verdictOf(hops) !== 'unknown') return hops
+    const { plan } = simulateRoute(context, routing, 'assumed')
+    return plan.some((item) => 'verdict' in item && mayDeny(item)) ? plan : hops
+  }
+  return { ...result, plan: [continueAfter(result.plan, reconsider)] }
+}
+
+function mayDeny({ verdict, directive }: Hop): boolean {
+  return verdict === 'fails' || directive !== undefined
+}
+
+interface IngressRouting {
+  readonly controller: InferredController
+  readonly ingresses: readonly Ingress[]
+  readonly closestIngress: Ingress
+  readonly from: FlowEnd
+  readonly request: WebRequest
+}
+
+function simulateRoute(
+  context: ExplainContext,
+  { controller, ingresses, closestIngress, from, request }: IngressRouting,
+  endpoints: 'actual' | 'assumed',
+): RouteResult & { readonly lacksEndpoints?: boolean } {
   const { value: model, problems } = controller.translation
   // Drop the request's port, because the controller's Service maps it to nginx's own.
-  const [simulatedModel, { port: _, ...simulatedRequest }] = prepareSimulation(model, request)
+  const [simulatedModel, { port: _, ...simulatedRequest }] = prepareSimulation(model, request, endpoints)
   const branch = simulateIngressesOnly(simulatedModel, simulatedRequest, problems)
   const { trace, decision } = branch
   // `ruleBackends` are the backends that the matched location leads to, each with its probability.
@@ -57,6 +86,8 @@ export function routeByNginx(
   const owner = location?.route.ingress
   const ingress = (owner && context.snapshot.ingresses.get(owner.name, owner.namespace)) ?? closestIngress
   const object = refOf(ingress)
+  const snippet = findSnippetHop(trace, object)
+  if (snippet && (!snippet.followsAccess || decision.kind === 'unknown')) return { plan: [{ ...snippet.hop, steps }] }
   if (decision.kind === 'redirected')
     return {
       plan: [passingHop('route', `answers ${decision.status} to ${decision.url}`, [object], steps)],
@@ -72,14 +103,17 @@ export function routeByNginx(
     return { plan: [{ ...hop, steps }] }
   }
   // The controller's checks before it forwards the request, such as source ranges and authentication.
-  const access = checkNginxAccess(context, model, ingress, branch, request)
+  const access = [...checkNginxAccess(context, model, ingress, branch, request), ...(snippet ? [snippet.hop] : [])]
   // The request goes no further. The simulation's steps are attached to the first hop.
   if (verdictOf(access) === 'fails' || hasNoRule || ruleBackends.length === 0) {
     const fix = 'see the steps of this hop with -v'
     const firstHop = access[0] ?? unknownHop('route', { what: 'the location has no backend', object, fix })
     return { plan: [{ ...firstHop, steps }, ...access.slice(1)] }
   }
-  return forwardToBackends(context, { model, branch, ingress, steps, access }, ingresses, from, request)
+  return {
+    ...forwardToBackends(context, { model, branch, ingress, steps, access }, ingresses, from, request),
+    lacksEndpoints: decision.kind === 'no-endpoints',
+  }
 }
 
 /** A simulated request that nginx may forward to a backend. */
@@ -111,7 +145,7 @@ function forwardToBackends(
     ...target,
     rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
   }))
-  const { outcome } = trace
+  const { outcome } = trace.beforeErrorPage ?? trace
   const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
   // The `pathType` `default` marks the Ingress's `defaultBackend`.
   const path = weightedTargets[0]?.rule?.pathType === 'default' ? '(default)' : location?.route.rulePath

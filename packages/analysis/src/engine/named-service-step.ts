@@ -6,15 +6,18 @@
 import { keyOf, type Service } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
+import { listServiceEntryPoints } from '../input/service-entry-points.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'
+import { bestByVerdict, verdictOf } from './hop.ts'
 import { isNodePeer } from './peers.ts'
-import type { ServiceCall, StepInputs, StepPlan } from './plan.ts'
+import { continueAfter, type ServiceCall, type StepInputs, type StepPlan } from './plan.ts'
 import { planServiceCall } from './proxy-service.ts'
+import { addressOfEntryPoint } from './service-addresses.ts'
 
 /**
  * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
- * balancer or node port, if the Service has one.
+ * balancer or node port, and then the external IPs.
  */
 export function runNamedServiceStep(
   context: ExplainContext,
@@ -34,7 +37,7 @@ export function runNamedServiceStep(
       ),
     ]
   }
-  const { ports = [], type } = service.spec ?? {}
+  const { ports = [] } = service.spec ?? {}
   const servicePort = ports.find((one) => {
     const matchesPort = port === '' || one.name === port || String(one.port) === port
     const matchesProtocol = protocol === undefined || protocol === (one.protocol ?? 'TCP')
@@ -42,20 +45,30 @@ export function runNamedServiceStep(
   })
   if (servicePort === undefined && !/^\d+$/.test(port))
     throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
+  const planCall = (address: Pick<ServiceCall, 'via' | 'ip'>): StepPlan =>
+    planServiceCall(context, target, {
+      from,
+      service,
+      port: servicePort?.port ?? Number(port),
+      protocol: protocol ?? servicePort?.protocol ?? 'TCP',
+      ...address,
+    })
+  const entryPoints = listServiceEntryPoints(service, servicePort).filter(
+    (one) => one.kind !== 'nodePort' || !one.isBehindLoadBalancer,
+  )
   const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
-  const via = hasClusterIpAccess ? 'clusterIP' : externalAddressKind(type)
-  return planServiceCall(context, target, {
-    from,
-    service,
-    port: servicePort?.port ?? Number(port),
-    protocol: protocol ?? servicePort?.protocol ?? 'TCP',
-    via,
-  })
+  if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
+  return entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
 }
 
-function externalAddressKind(serviceType: string | undefined): ServiceCall['via'] {
-  if (serviceType === 'LoadBalancer') return 'loadBalancer'
-  return serviceType === 'NodePort' ? 'nodePort' : 'clusterIP'
+/** Follows `fallback` unless `plan` reaches its destination, and keeps the more open of the two paths. */
+function withFallback(plan: StepPlan, fallback: StepPlan): StepPlan {
+  return [
+    continueAfter(plan, (hops) => {
+      if (verdictOf(hops) === 'reaches') return hops
+      return [continueAfter(fallback, (other) => bestByVerdict([{ hops }, { hops: other }])?.hops ?? hops)]
+    }),
+  ]
 }
 
 /**

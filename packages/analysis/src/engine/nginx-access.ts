@@ -35,7 +35,7 @@ export function checkNginxAccess(
 ): readonly Hop[] {
   const { decision } = branch
   const object = refOf(ingress)
-  const { status } = decision
+  const status = decision.originalStatus ?? decision.status
   if (decision.kind === 'denied' && decision.by === 'problem') {
     const what = `the controller denies the request with ${status ?? 503}`
     // The configuration is invalid. `decidingHop` picks the first problem that fails, or else the first uncertain one.
@@ -69,7 +69,7 @@ export function checkNginxAccess(
 /** Converts the simulation's decision to a hop. Returns none if nginx lets the request continue or redirects it. */
 function decisionHops(model: Model, ingress: Ingress, decision: Decision): readonly Hop[] {
   const object = refOf(ingress)
-  const { status } = decision
+  const status = decision.originalStatus ?? decision.status
   const fix = 'see the steps of this hop with -v'
   switch (decision.kind) {
     case 'proxied':

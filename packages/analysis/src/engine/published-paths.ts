@@ -5,7 +5,7 @@ import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } fr
 import { inferControllers } from '../input/find-controller.ts'
 import { vendorRoutesIn } from '../input/vendor-objects.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { decidingHop, unknownHop, verdictOf } from './hop.ts'
+import { decidingHop, unknownHop } from './hop.ts'
 import { nginxAnnotationPrefix } from './ingress-rules.ts'
 import { type FollowedPath, listPublications, type Publication } from './publications.ts'
 import type { Question } from './read-question.ts'
@@ -14,13 +14,6 @@ import type { Question } from './read-question.ts'
 export interface NetworkPath extends FollowedPath {
   /** A label for messages, such as the URL. */
   readonly name: string
-}
-
-/** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
-export function bestByVerdict<T extends FollowedPath>(paths: readonly T[]): T | undefined {
-  return (['reaches', 'partly', 'unknown', 'fails'] as const)
-    .map((verdict) => paths.find(({ hops }) => verdictOf(hops) === verdict))
-    .find(Boolean)
 }
 
 /** Creates a path with the verdict `unknown`, for a route that is not evaluated. */

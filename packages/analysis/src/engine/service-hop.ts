@@ -114,6 +114,7 @@ function forwardToEndpoints(
   const proxyName = service.metadata?.labels?.['service.kubernetes.io/service-proxy-name']
   if (proxyName !== undefined)
     return [
+      ...earlierHops,
       unknownHop('service', {
         what: `kube-proxy leaves this Service to ${proxyName}`,
         object,

@@ -5,18 +5,19 @@
 // least open, the verdicts are `reaches`, `partly`, `unknown` and `fails`. A `FlowEnd` is one end of a connection: a
 // Pod, an address, or a Pod that is not in the input (`unseen`).
 
-import { keyOf, parseIp, quoteFound, type Service } from '@kubewire/kube-model'
+import { keyOf, quoteFound, type Service } from '@kubewire/kube-model'
 import { buildDiagnosis } from '../engine/diagnosis.ts'
 import { buildEntryPoints, nextRouteStep } from '../engine/entry-points.ts'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
-import { type Diagnosis, decidingHop, failingHop, passingHop, verdictOf } from '../engine/hop.ts'
+import { bestByVerdict, type Diagnosis, decidingHop, failingHop, passingHop, verdictOf } from '../engine/hop.ts'
 import { runPlan } from '../engine/hops.ts'
 import { isExternalClient, peerOf, printPeer } from '../engine/peers.ts'
 import { type EntryPoint, nextStep, type StepPlan } from '../engine/plan.ts'
 import { buildWebRequest } from '../engine/proxy-service.ts'
 import { type FollowedPath, followPublishedHost } from '../engine/publications.ts'
-import { bestByVerdict, findPublishedPaths, type NetworkPath, unknownPath } from '../engine/published-paths.ts'
+import { findPublishedPaths, type NetworkPath, unknownPath } from '../engine/published-paths.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
+import { addressOfEntryPoint } from '../engine/service-addresses.ts'
 import type { WebRequest } from '../engine/web-request.ts'
 import { ArgumentError } from '../errors.ts'
 import { duplicateObjectRefs } from '../input/environments.ts'
@@ -24,6 +25,7 @@ import { describeHostPorts } from '../input/host-ports.ts'
 import { mayHideObjects } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { declaredPorts } from '../input/pod-ports.ts'
+import { listServiceEntryPoints, type ServiceEntryPoint } from '../input/service-entry-points.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { type Direction, type FlowEnd, policyRulesOf } from '../policy/network-policy.ts'
 import { resolveDestination, resolvePeers } from './isolation-ends.ts'
@@ -128,22 +130,15 @@ function portPaths(
  * routes that refer to it.
  */
 function servicePaths(context: ExplainContext, from: FlowEnd, service: Service): readonly NetworkPath[] {
-  const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
-  const allocatesNodePorts = allocateLoadBalancerNodePorts !== false || ports.some(({ nodePort }) => nodePort)
-  const hasNodePorts = type === 'NodePort' || (type === 'LoadBalancer' && allocatesNodePorts)
-  const addresses = [
-    ...(type === 'LoadBalancer' ? [{ name: 'the load balancer', via: 'loadBalancer' } as const] : []),
-    ...(hasNodePorts ? [{ name: 'the node port', via: 'nodePort' } as const] : []),
-    ...externalIPs.map(
-      (text) => ({ name: `the external IP ${text}`, via: 'loadBalancer', ip: parseIp(text) }) as const,
-    ),
-  ]
-  const exposed = addresses.flatMap(({ name, ...address }) =>
-    ports.map(({ port, protocol = 'TCP' }) => ({
-      name: `${name} of Service ${keyOf(service)}`,
-      ...followPlan(context, [nextStep('service', { from, service, port, protocol, ...address })]),
-    })),
-  )
+  const exposed = (service.spec?.ports ?? []).flatMap((servicePort) => {
+    const { port, protocol = 'TCP' } = servicePort
+    return listServiceEntryPoints(service, servicePort).map((entryPoint) => ({
+      name: `${printEntryPoint(entryPoint)} of Service ${keyOf(service)}`,
+      ...followPlan(context, [
+        nextStep('service', { from, service, port, protocol, ...addressOfEntryPoint(entryPoint) }),
+      ]),
+    }))
+  })
   // Any client can send a request to the host of an Ingress or route (`followPublishedHost`). A client inside the
   // cluster can also send it directly to the controller's Pods. The port `''` selects all of the Service's ports.
   const senders = isExternalClient(context, from) ? [followPublishedHost] : [followPublishedHost, throughControllerPods]
@@ -157,6 +152,11 @@ function servicePaths(context: ExplainContext, from: FlowEnd, service: Service):
       ? unknownPath(`${path.name} is closed only while ${hop.what}`, hop.cause?.object)
       : path
   })
+}
+
+function printEntryPoint(entryPoint: ServiceEntryPoint): string {
+  if (entryPoint.kind === 'externalIP') return `the external IP ${entryPoint.address}`
+  return entryPoint.kind === 'nodePort' ? 'the node port' : 'the load balancer'
 }
 
 /**

@@ -14,8 +14,7 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, pod]) => [name, peerOf(pod)] as const)
   const otherPods = 'Pods of other namespaces'
-  // A callee is a destination: a Service port, the cluster DNS or the internet. `isExposed` marks a NodePort or
-  // LoadBalancer Service.
+  // A callee is a destination: a Service port, the cluster DNS or the internet.
   const lines = [...buildCallees(context).values()].flatMap((callee) => {
     // Clients that are not in the input. A peer of kind `unseen` represents any Pod of another namespace.
     const unknownClients: readonly (readonly [string, FlowEnd])[] = [

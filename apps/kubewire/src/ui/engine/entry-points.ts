@@ -3,6 +3,7 @@
 
 import {
   hasInternalLoadBalancer,
+  listServiceEntryPoints,
   routeManifest,
   type ServedPath,
   type ServedRule,
@@ -85,9 +86,10 @@ export function serviceEntryPoints(service: Service): readonly MapEntryPoint[] {
 }
 
 function exposureLabel(service: Service): string | undefined {
-  const { type, externalIPs = [] } = service.spec ?? {}
-  if (type === 'LoadBalancer') return hasInternalLoadBalancer(service) ? 'internal load balancer' : 'load balancer'
-  return type === 'NodePort' ? 'node port' : externalIPs[0]
+  const [first] = listServiceEntryPoints(service)
+  if (first?.kind === 'loadBalancer')
+    return hasInternalLoadBalancer(service) ? 'internal load balancer' : 'load balancer'
+  return first?.kind === 'nodePort' ? 'node port' : first?.address
 }
 
 function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEntryPoint {

@@ -1,7 +1,7 @@
 // Lists the ports that one side of a diff (the old or the new manifests) exposes outside the cluster: load balancers,
 // node ports, external IPs, host ports and TCP/UDP listeners. Called by access/ports.ts.
 
-import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { joinHostPort, keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
 import { findPortByNumber } from '../../engine/service-addresses.ts'
 import { hasInternalLoadBalancer } from '../../input/access.ts'
@@ -10,6 +10,7 @@ import { describeHostPorts } from '../../input/host-ports.ts'
 import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { servedStreams } from '../../input/served-routes.ts'
+import { isExposedService, listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { objectsByName } from '../samples/workloads.ts'
 import type { AccessPath } from './access-path.ts'
@@ -58,53 +59,50 @@ function admittedAnswer(
 }
 
 function exposedServicePorts(input: Input, service: Service): readonly ExposedPortPath[] {
-  const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
+  if (!isExposedService(service)) return []
   const ref = refOf(service, 'Service')
   const subject = printRef(ref)
-  const paths: ExposedPortPath[] = []
-  if (type !== 'LoadBalancer' && type !== 'NodePort' && externalIPs.length === 0) return paths
   const isInternal = hasInternalLoadBalancer(service)
   const { guards } = annotatedProtections(service)
   // Reads the Service as written, because the snapshot has an inferred node port wherever the manifest sets none.
   const serviceManifest: Service = objectsByName(input).get(subject) ?? {}
-  for (const { port, nodePort, protocol = 'TCP' } of ports) {
+  return (service.spec?.ports ?? []).flatMap((servicePort) => {
+    const { port, protocol = 'TCP' } = servicePort
     const name = `port ${port}/${protocol}`
     const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
     const explainTarget = `svc/${keyOf(service)}:${port}${suffix}`
     const backendFields = { backends: [resolveReachedBackend(input, ref, port, protocol)], objects: [ref] }
-    if (type === 'LoadBalancer')
-      paths.push({
+    return listServiceEntryPoints(service, servicePort).map((entryPoint): ExposedPortPath => {
+      if (entryPoint.kind === 'loadBalancer')
+        return {
+          subject,
+          portLabel: `${name} on a load balancer`,
+          explainTarget,
+          isInternal,
+          addressFilters: [{ allowed: loadBalancerAllowlist(service) }],
+          answer: admittedAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', {
+            ...backendFields,
+            guards,
+          }),
+        }
+      if (entryPoint.kind === 'nodePort')
+        return {
+          subject,
+          portLabel: `${name} on a node port`,
+          explainTarget: entryPoint.isBehindLoadBalancer ? undefined : explainTarget,
+          answer: admittedAnswer('every node', {
+            ...backendFields,
+            nodePort: findPortByNumber(serviceManifest, port, protocol)?.nodePort || undefined,
+          }),
+        }
+      return {
         subject,
-        portLabel: `${name} on a load balancer`,
-        explainTarget,
-        isInternal,
-        addressFilters: [{ allowed: loadBalancerAllowlist(service) }],
-        answer: admittedAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', {
-          ...backendFields,
-          guards,
-        }),
-      })
-    // A LoadBalancer Service has node ports too, unless it turns their allocation off and sets none explicitly.
-    const hasBalancerNodePort = type === 'LoadBalancer' && (allocateLoadBalancerNodePorts !== false || nodePort)
-    if (type === 'NodePort' || hasBalancerNodePort)
-      paths.push({
-        subject,
-        portLabel: `${name} on a node port`,
-        explainTarget: type === 'NodePort' ? explainTarget : undefined,
-        answer: admittedAnswer('every node', {
-          ...backendFields,
-          nodePort: findPortByNumber(serviceManifest, port, protocol)?.nodePort || undefined,
-        }),
-      })
-    for (const ip of externalIPs)
-      paths.push({
-        subject,
-        portLabel: `${name} on ${ip}`,
-        explainTarget: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
+        portLabel: `${name} on ${entryPoint.address}`,
+        explainTarget: joinHostPort(entryPoint.address, port) + suffix,
         answer: admittedAnswer('an external IP', backendFields),
-      })
-  }
-  return paths
+      }
+    })
+  })
 }
 
 const allOfIPv4 = '0.0.0.0/0'
