@@ -50,6 +50,19 @@ jobs:
       # Fails if random edits end a session whose client nginx still admits, or spare one that it bars.
       - run: KUBEWIRE_SEED="$GITHUB_RUN_NUMBER" KUBEWIRE_FUZZ_SECONDS=300 npm test -- test/ingress/session-referee.kernel.ts
 
+  assertions:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      image: node:24-bookworm
+      options: --privileged # network namespaces
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Fails if a scenario, a matcher or `explain` asserts something that is untrue of the real daemons.
+      - run: KUBEWIRE_SEED="${GITHUB_RUN_NUMBER}000" npm test -- test/policy/assertions.kernel.ts test/policy/referee.kernel.ts
+        env: { KUBEWIRE_SEEDS: 500, KUBEWIRE_QUESTIONS: 4000 }
+
   heap:
     runs-on: ubuntu-latest
     timeout-minutes: 20

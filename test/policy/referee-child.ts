@@ -1,15 +1,23 @@
-// Runs inside a namespace of `kubewire up`. It reads attempts from standard input, and prints the outcomes of each:
-// `ADDRESS:PORT` of the endpoints that answered, and `fails`.
+// Runs inside a namespace of `kubewire up`. It reads attempts from standard input, and prints for each the address
+// that it connected to, and what it found: `ADDRESS:PORT` of the endpoints that answered, and `fails`.
 import { Resolver } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { isIP } from 'node:net'
 import type { Attempt } from './referee-cluster.ts'
 
-/** An attempt is repeated until it has shown all `expected` outcomes, since backends are chosen by chance. */
-export type Job = Attempt & { readonly expected: readonly string[] }
+/**
+ * An attempt is repeated until it has shown all `expected` outcomes, since backends are chosen by chance. Without
+ * them, it is repeated often enough to find each of two endpoints.
+ */
+export type Job = Attempt & { readonly expected?: readonly string[] }
 
-const [fewest, most] = [6, 300]
+interface Outcomes {
+  readonly address?: string
+  readonly found: readonly string[]
+}
+
+const [fewest, withoutExpectation, most] = [6, 30, 300]
 const resolver = new Resolver({ timeout: 10_000 })
 resolver.setServers(['10.96.0.10'])
 
@@ -25,7 +33,8 @@ async function addressOf(host: string): Promise<string | undefined> {
 function connect(host: string, job: Job): Promise<string> {
   const { port, path, headers, expected } = job
   // Only silence shows that a packet was dropped.
-  const timeout = expected.some((one) => one !== 'fails') ? 60_000 : 700
+  const silenceMs = expected === undefined ? 8000 : 700
+  const timeout = expected?.some((one) => one !== 'fails') ? 60_000 : silenceMs
   return new Promise((resolve) => {
     const request = get({ host, port, path, headers, agent: false, timeout }, async (response) => {
       const body = Buffer.concat(await response.toArray()).toString()
@@ -42,20 +51,21 @@ function connect(host: string, job: Job): Promise<string> {
   })
 }
 
-async function outcomesOf(job: Job): Promise<readonly string[]> {
+async function outcomesOf(job: Job): Promise<Outcomes> {
   const host = await addressOf(job.host)
-  if (host === undefined) return ['fails']
+  if (host === undefined) return { found: ['fails'] }
   const seen = new Set<string>()
-  for (let count = 0; count < fewest || (count < most && job.expected.some((one) => !seen.has(one))); count++) {
+  const least = job.expected === undefined ? withoutExpectation : fewest
+  for (let count = 0; count < least || (count < most && job.expected?.some((one) => !seen.has(one))); count++) {
     const outcome = await connect(host, job)
     seen.add(outcome === 'silent' ? 'fails' : outcome)
     if (outcome === 'silent') break
   }
-  return [...seen].sort()
+  return { address: host, found: [...seen].sort() }
 }
 
 const jobs = JSON.parse(readFileSync(0, 'utf8')) as Job[]
-const results: (readonly string[])[] = []
+const results: Outcomes[] = []
 // Requests take turns, or round robin could give each always the same endpoint. Dropped connections wait together.
 const waiting = jobs.map((job) => (job.headers['host'] === undefined ? outcomesOf(job) : undefined))
 for (const [at, job] of jobs.entries()) results.push(await (waiting[at] ?? outcomesOf(job)))

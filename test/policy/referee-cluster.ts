@@ -128,21 +128,26 @@ function application(random: Seeded, namespace: string, name: string, number: nu
       random.chance(0.85),
     ),
   )
-  const isBalanced = random.chance(0.5)
+  const type = random.pick(['ClusterIP', 'ClusterIP', 'NodePort', 'LoadBalancer', 'LoadBalancer'])
+  const [isBalanced, hasNodePorts] = [type === 'LoadBalancer', type !== 'ClusterIP']
   const ports = [
     { name: 'http', port: 80, targetPort: random.pick(['web', 'web', 'web', 'web', 9000, 'absent']) },
     { name: 'other', port: 81, targetPort: random.pick(['extra', 9000]) },
-  ].map((port, at) => (isBalanced ? { ...port, nodePort: 31_000 + number * 2 + at } : port))
+  ].map((port, at) => (hasNodePorts ? { ...port, nodePort: 31_000 + number * 2 + at } : port))
   const external = {
-    type: 'LoadBalancer',
+    type,
     externalTrafficPolicy: random.pick(['Cluster', 'Local']),
-    ...(random.chance(0.3) && { loadBalancerSourceRanges: [random.pick(['192.0.2.0/24', '198.51.100.0/24'])] }),
+    ...(isBalanced &&
+      random.chance(0.3) && { loadBalancerSourceRanges: [random.pick(['192.0.2.0/24', '198.51.100.0/24'])] }),
   }
   const spec = {
     selector: { app: name },
+    clusterIP: `10.96.7.${number + 1}`,
+    ...(random.chance(0.3) && { trafficDistribution: 'PreferSameNode' }),
     ports,
     internalTrafficPolicy: random.pick(['Cluster', 'Cluster', 'Local']),
-    ...(isBalanced && external),
+    ...(hasNodePorts && external),
+    ...(random.chance(0.3) && { externalIPs: [`203.0.113.${number + 120}`] }),
   }
   const status = { loadBalancer: { ingress: [{ ip: balancerOf(number) }] } }
   return [...pods, object('v1 Service', namespace, name, { spec, ...(isBalanced && { status }) })]

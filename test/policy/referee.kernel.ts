@@ -1,5 +1,6 @@
 // `explain` against the real daemons, as `kubewire up` runs them: for seeded clusters, verdict and backends must agree.
-// KUBEWIRE_QUESTIONS=10000 asks that many, 400 in each cluster.
+// No untrue scenario or matcher about their Services may pass.
+// KUBEWIRE_QUESTIONS=10000 asks that many, 100 in each cluster.
 
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,10 +13,12 @@ import { baseManifests } from '../../apps/kubewire/src/up/base-manifests.ts'
 import { seeded } from '../differential/seeded.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
 import { whyNoNetns } from '../harness/netns.ts'
+import { aboutServiceConnection, connectionsTo } from './assertions/about-services.ts'
+import { createEvaluator, withoutPods } from './assertions/evaluate.ts'
 import { inOrderOfPrecedence, seededAttempt, seededCluster, withAges } from './referee-cluster.ts'
 
 const firstSeed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
-const wanted = Number(process.env['KUBEWIRE_QUESTIONS'] ?? 100)
+const wanted = Number(process.env['KUBEWIRE_QUESTIONS'] ?? 200)
 const forMs = Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0) * 1000
 const name = `kwr${process.pid}`
 
@@ -52,14 +55,14 @@ describe.skipIf(whyNoNetns() !== undefined)('explain and the daemons', () => {
     }
   }
 
-  /** For each question, what `explain` says and what happens. */
-  async function round(seed, count, child) {
+  /** For each question, what `explain` says and what happens; and the assertions that wrongly pass. */
+  async function round(seed, count, child, { findWrongPasses }) {
     const random = seeded(seed)
     const objects = seededCluster(random)
     const textOf = (all) => all.map((object) => `---\n${JSON.stringify(object)}\n`).join('')
     const text = textOf(inOrderOfPrecedence(objects))
     const input = readManifests(`${baseManifests}${textOf(withAges(objects))}`)
-    const jobs = []
+    const jobs = objects.filter(({ kind }) => kind === 'Service').flatMap(connectionsTo)
     for (let at = 0; at < count; at++) {
       const attempt = seededAttempt(random, objects)
       const diagnosis = await explain(input, attempt.question, { isComplete: true })
@@ -69,14 +72,26 @@ describe.skipIf(whyNoNetns() !== undefined)('explain and the daemons', () => {
       const rest = { reaches: [], partly: ['fails'], fails: ['fails'], unknown: ['unknown'] }[diagnosis.verdict]
       jobs.push({ ...attempt, diagnosis, expected: [...new Set([...ends, ...rest])].sort() })
     }
-    return whileUp(text, () =>
+    const all = await whileUp(text, () =>
       ['client', 'outside'].flatMap((client) => {
         const own = jobs.filter((job) => job.client === client)
         const command = ['netns', 'exec', `${name}-${client}`, process.execPath, child]
         const outcomes = JSON.parse(execFileSync('ip', command, { input: JSON.stringify(own), encoding: 'utf8' }))
-        return own.map((job, at) => ({ ...job, found: outcomes[at] }))
+        return own.map((job, at) => ({ ...job, ...outcomes[at] }))
       }),
     )
+    const assertions = all.filter((job) => job.service).flatMap(aboutServiceConnection)
+    // The rules of one node are tested for the endpoints that the files have.
+    const endToEnd = assertions.filter(({ key, matcher }) => key !== 'flows' && matcher !== 'toDeliver')
+    const onlyClient = [
+      ...withoutPods(input.objects),
+      input.objects.find(({ metadata }) => metadata.name === 'toolbox'),
+    ]
+    const wrongPasses = [
+      ...(await findWrongPasses(input.objects, assertions, true)),
+      ...(await findWrongPasses(onlyClient, endToEnd, false)),
+    ]
+    return { results: all.filter((job) => job.question), wrongPasses }
   }
 
   it('agree on the verdict and on every backend', { timeout: 180_000 + forMs + wanted * 1000 }, async () => {
@@ -85,12 +100,13 @@ describe.skipIf(whyNoNetns() !== undefined)('explain and the daemons', () => {
     for (const app of ['coredns-ts', 'kube-proxy-ts', 'ingress-ts', 'kubewire'] as const)
       cpSync(dirname(await bundleDaemon(app)), join(directory, app, 'dist'), { recursive: true })
     const child = await bundleDaemon('test/policy/referee-child.ts')
+    const evaluator = await createEvaluator(directory)
     const endMs = Date.now() + forMs
     const verdicts = { reaches: 0, partly: 0, fails: 0, unknown: 0 }
     const differences = []
     for (let seed = firstSeed, asked = 0; asked < wanted || Date.now() < endMs; seed++) {
       const known = differences.length
-      const results = await round(seed, Math.min(wanted, 400), child)
+      const { results, wrongPasses } = await round(seed, Math.min(wanted, 100), child, evaluator)
       for (const { question, diagnosis, expected, found } of results) {
         verdicts[diagnosis.verdict]++
         if (expected.join() !== found.join())
@@ -98,10 +114,12 @@ describe.skipIf(whyNoNetns() !== undefined)('explain and the daemons', () => {
             `seed ${seed} ${question.headers ?? ''}: found ${found}, expected ${expected}\n${printDiagnosis(diagnosis)}`,
           )
       }
+      differences.push(...wrongPasses.map((one) => `seed ${seed}: ${one}`))
       asked += results.length
       if (wanted > 400 && differences.length > known) console.log(differences.slice(known, known + 5).join('\n'))
       if (wanted > 400) console.log(`seed ${seed}: ${JSON.stringify(verdicts)}, ${differences.length} differences`)
     }
+    if (wanted > 400) console.log(JSON.stringify(evaluator.counts))
     expect(differences.length, differences.slice(0, 20).join('\n')).toBe(0)
     expect(Math.min(verdicts.reaches, verdicts.fails)).toBeGreaterThan(0)
   })

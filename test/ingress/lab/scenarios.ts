@@ -1,3 +1,4 @@
+import { assertionScenarios } from '../../policy/assertions/mocks.ts'
 import { gateReferee } from '../../policy/gate/referee.ts'
 import { boundary } from './boundary.ts'
 import { clientAddressScenarios } from './client-address.ts'
@@ -28,6 +29,7 @@ import { withoutReloadScenarios } from './without-reload.ts'
 /** Everything that can run in a lab, by name. */
 export const scenarios = {
   gateReferee,
+  ...assertionScenarios,
   ...isolationScenarios,
   ...sharedNginxScenarios,
   ...clientAddressScenarios,
