@@ -3,8 +3,8 @@
 
 import type { Clock } from '@kubewire/daemon-kit'
 
-/** The time that one read may take per turn, on average: under 2% of the default `syncPeriod`. */
-const budgetMs = 500
+/** The time that one read may take per turn, on average. On a busy node, much of it is spent waiting for a CPU. */
+const budgetMs = 1000
 /** A read is not skipped for longer than this, however slow it is. */
 const maxSkipMs = 120_000
 

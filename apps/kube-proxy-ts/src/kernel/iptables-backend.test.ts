@@ -133,7 +133,9 @@ async function startAudited(variant, services = 1) {
     if (table === 'nat' && names.includes('KUBE-SERVICES')) node.nowMs += node.largeReadMs
     return node.edit(names.map((name) => print(inKernel.tables[table].get(name))).join(''))
   }
-  iptables.save.mockImplementation((table) => read(table, [...inKernel.tables[table].keys()]))
+  iptables.save.mockImplementation(
+    async (table) => `*${table}\n${await read(table, [...inKernel.tables[table].keys()])}`,
+  )
   iptables.listChain.mockImplementation((table, name) => read(table, [name]))
   let round = 0
   const sync = () => {
@@ -181,8 +183,8 @@ describe.each(['nft', 'legacy'])('the audit with iptables-%s', (variant) => {
   })
 
   it.each([
-    [499, 1],
-    [1200, 3],
+    [999, 1],
+    [2400, 3],
     [10_000, 4],
   ])('repeats a read that takes %i ms after %i periods', async (largeReadMs, periods) => {
     const node = Object.assign(await startAudited(variant), { largeReadMs })
@@ -192,7 +194,7 @@ describe.each(['nft', 'legacy'])('the audit with iptables-%s', (variant) => {
   })
 
   it("reaches the last Service's chains although slow reads are skipped", async () => {
-    const node = Object.assign(await startAudited(variant, 20), { largeReadMs: 600 })
+    const node = Object.assign(await startAudited(variant, 20), { largeReadMs: 1200 })
     node.edit = (text) => text.replace(/^-A KUBE-SEP-.*shop\/s9\b.*\n/m, '')
     expect(await node.periodsToFind()).toBe(variant === 'nft' ? 2 : 3)
   })

@@ -107,10 +107,10 @@ export function allowsForeignRules({ name, policy }: Chain): boolean {
 
 /** Returns the lines of each named chain that exists in the iptables-save output of one table, for `auditChain`. */
 export function extractChainListings(saved: string, names: readonly string[]): ReadonlyMap<string, string> {
-  const wanted = new Set(names)
+  // The proxy's chain names have no characters that are special in a pattern.
+  const pattern = new RegExp(`\\n((?::|-A )(${names.join('|')})(?!\\S).*)`, 'g')
   const listings = new Map<string, string>()
-  for (const [line, name = ''] of saved.matchAll(/^(?::|-A )(\S+).*/gm))
-    if (wanted.has(name)) listings.set(name, `${listings.get(name) ?? ''}${line}\n`)
+  for (const [, line, name = ''] of saved.matchAll(pattern)) listings.set(name, `${listings.get(name) ?? ''}${line}\n`)
   return listings
 }
 
