@@ -23,6 +23,13 @@ import { connectCluster } from '@kubewire/informer/connect'
 import { ConfigMaps } from '@kubewire/informer/resources'
 
 interface Greeting extends KubeObject {
+  // The API server always sets these.
+  readonly metadata: {
+    readonly name: string
+    readonly namespace: string
+    readonly uid: string
+    readonly generation: number
+  }
   readonly spec: { readonly message: string }
   readonly status?: { readonly observedGeneration?: number }
 }
@@ -40,7 +47,6 @@ const cluster = await connectCluster(kubeConfig)
 const factory = createInformerFactory(cluster)
 const greetings = factory.informer(Greetings)
 const configMaps = factory.informer(ConfigMaps, { labelSelector: `app.kubernetes.io/managed-by=${manager}` })
-factory.errors$.subscribe((error) => console.warn(error.message))
 
 const queue = createWorkQueue<ObjectKey>()
 greetings.events$.subscribe(({ object }) => queue.add(keyOf(object)))
@@ -53,7 +59,7 @@ async function reconcile(key: ObjectKey): Promise<void> {
   const greeting = greetings.store.getByKey(key)
   // The garbage collector deletes the ConfigMap of a Greeting that is gone.
   if (greeting === undefined) return
-  const { name = '', namespace = '', uid = '', generation } = greeting.metadata ?? {}
+  const { name, namespace, uid, generation } = greeting.metadata
   const configMap = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -78,7 +84,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abor
 try {
   await factory.start().synced({ signal: AbortSignal.timeout(30_000) })
   const lease = { name: manager, namespace: process.env['POD_NAMESPACE'] ?? 'default', identity: randomUUID() }
-  await runAsLeader(cluster, { ...lease, signal: stop.signal, onError: console.warn }, (signal) => {
+  await runAsLeader(cluster, { ...lease, signal: stop.signal }, (signal) => {
     console.log('leading')
     return runWorkers(queue, { concurrency: 2, signal }, reconcile)
   })

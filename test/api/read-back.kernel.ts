@@ -1,6 +1,7 @@
 // The libraries, every command that reads a cluster, and the example operator, with objects as a server sends them.
 
 import { readFileSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { CoreV1Api, DiscoveryV1Api, KubeConfig } from '@kubernetes/client-node'
 import {
@@ -55,6 +56,11 @@ for (const which of ['mini', 'real']) {
       const { items, kind, apiVersion } = await get(path)
       return items.map((item) => ({ ...item, apiVersion, kind: kind.replace(/List$/, '') }))
     }
+    // Unlike a resourceVersion, these counters include writes that change nothing.
+    const writeCounts = async () =>
+      (await get('/metrics'))
+        .match(/^apiserver_request_total\{.*verb="(?:POST|PUT|PATCH|APPLY|DELETE\w*)".*/gm)
+        .filter((line) => /resource="(?:greetings|configmaps|events)"/.test(line))
     beforeAll(async () => {
       server = await startServer(which)
       await server.create(`# YAML\n${manifests}`)
@@ -125,7 +131,7 @@ for (const which of ['mini', 'real']) {
       expect(findings.map(({ object }) => object.name)).toContain('idle')
     })
 
-    it('the example operator reconciles, repairs and hands over', async () => {
+    it('the example operator reconciles, repairs, hands over and is then idle', async () => {
       await server.create(readFileSync(`${root}examples/operator/crd.yaml`, 'utf8'))
       const metadata = { name: 'hello', namespace: 'default' }
       const greeting = { apiVersion: 'example.org/v1', kind: 'Greeting', metadata, spec: { message: 'one' } }
@@ -155,6 +161,14 @@ for (const which of ['mini', 'real']) {
         const body = { spec: { message: 'two' } }
         await server.cluster.request({ method: 'PATCH', path, body, contentType: 'application/merge-patch+json' })
         await settles('two', 2)
+        if (which === 'real') {
+          // The events of its own writes cause one more reconcile.
+          await delay(2000)
+          const writes = await writeCounts()
+          expect(writes.join()).toContain('resource="greetings"')
+          await delay(3000)
+          expect(await writeCounts()).toEqual(writes)
+        }
       } finally {
         await Promise.all(pair.map((one) => one.stop()))
       }
