@@ -2,7 +2,7 @@
 // with their settings unchanged; and the executables, installed by npm.
 
 import { spawn } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -84,12 +84,22 @@ describe('a project of npm init -y, with pnpm, jest 30 and TypeScript 5.4', { ti
   beforeAll(() => {
     expect(run('npm', ['init', '-y'], cwd)).toMatchObject({ status: 0 })
     const tools = { typescript: '5.4', jest: '30', '@jest/globals': '30', '@types/node': '20' }
-    const dependencies = { ...dependenciesOn(...libraries), ...tools }
+    const dependencies = { ...dependenciesOn(...libraries), ...tools, rxjs: '7.8.1' }
     writeFiles(cwd, { 'package.json': { ...readJson('package.json'), dependencies } })
     cpSync(join(here, 'consumer'), cwd, { recursive: true })
     cpSync(join(cwd, 'k8s'), join(cwd, 'manifests'), { recursive: true })
     mustInstall(cwd)
   }, timeout)
+
+  it("shares the project's older rxjs, and pins only @types/ws", () => {
+    expect(readdirSync(join(cwd, 'node_modules/.pnpm')).filter((name) => name.startsWith('rxjs@'))).toEqual([
+      'rxjs@7.8.1',
+    ])
+    const ranges = libraries.flatMap((name) =>
+      Object.entries(readJson(`node_modules/${name}/package.json`).dependencies),
+    )
+    expect(ranges.filter(([, range]) => !range.startsWith('^')).map(([name]) => name)).toEqual(['@types/ws'])
+  })
 
   it('runs the libraries in an ES module', () => {
     expect(node('esm.mjs')).toMatchObject({ status: 0, text: expect.stringMatching(/^NOERROR true true$/m) })

@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { pnpm, root } from '../setup/set-up.mjs'
+import { withDependencyRanges } from './dependency-ranges.mjs'
 
 /**
  * Packs every library, the daemons and the command line into a folder.
@@ -39,7 +40,9 @@ async function repack(tarball, scratch, isForRegistry) {
   const library = join(root, 'packages', posix.basename(packed.name))
   // It needs esbuild, which a fresh clone does not have when this file is loaded.
   const { addLibraryFormats } = await import('./library-formats.mjs')
-  const manifest = existsSync(library) ? await addLibraryFormats(library, unpacked, packed) : packed
+  const manifest = existsSync(library)
+    ? await addLibraryFormats(library, unpacked, withDependencyRanges(packed))
+    : packed
   const files = readdirSync(scratch, { recursive: true, encoding: 'utf8' })
     .filter((file) => statSync(join(scratch, file)).isFile())
     .sort()
