@@ -67,7 +67,9 @@ const gatewayResources = Object.entries(gatewayKinds).map(([kind, plural]) =>
 )
 
 async function readClusterSnapshot({ cluster }: DemoContext): Promise<ClusterSnapshot> {
-  const gatewayLists = await Promise.all(gatewayResources.map((resource) => listAll(cluster, resource)))
+  const gatewayLists = await Promise.all(
+    gatewayResources.map((resource) => listAll(cluster, resource).catch(emptyIfNotServed)),
+  )
   return snapshotOf([
     ...gatewayLists.flat(),
     ...(await listAll(cluster, Namespaces)),
@@ -77,6 +79,12 @@ async function readClusterSnapshot({ cluster }: DemoContext): Promise<ClusterSna
     ...(await listAll(cluster, Ingresses)),
     ...(await listAll(cluster, ConfigMaps)),
   ])
+}
+
+/** The user's files may replace a Gateway API CRD with an older one that lacks `v1`. */
+function emptyIfNotServed(error: { readonly status?: { readonly code?: number } }): readonly KubeObject[] {
+  if (error.status?.code === 404) return []
+  throw error
 }
 
 async function listAll<T extends KubeObject>(cluster: Cluster, resource: Resource<T>): Promise<readonly T[]> {
