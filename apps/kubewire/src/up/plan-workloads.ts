@@ -44,7 +44,7 @@ export type WorkloadStep =
     }
 
 /** Returns the label that links a Pod to its workload of this kind. The label's value is the workload's name. */
-export const ownerLabelKey = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
+const ownerLabelKey = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
 
 /** The annotation with a digest of the template that a Pod was created from. */
 const templateDigestKey = 'demo.kubewire.example/template'

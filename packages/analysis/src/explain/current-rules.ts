@@ -104,9 +104,9 @@ function checkAuthentication(
 }
 
 function summaryWithCause({ summary, cause }: Diagnosis): string {
-  if (cause === undefined || summary.includes(cause.message)) return summary
-  const place = [cause.object && printRef(cause.object), cause.field].filter(Boolean).join(' ')
-  return `${summary} (${place && `${place}: `}${cause.message})`
+  if (cause?.object === undefined) return summary
+  const place = [printRef(cause.object), cause.field].filter(Boolean).join(' ')
+  return `${summary}; cause: ${place}: ${cause.message}`
 }
 
 /** A client's result, and what the scenario file asserts about it. */
