@@ -13,7 +13,7 @@ import { packPackages, pnpmCommand } from './pack-packages.mjs'
 /** @type {import('node:child_process').ExecFileSyncOptions} */
 const options = { cwd: root, env: quietEnv, stdio: ['ignore', 2, 2] }
 const target = resolve(process.env['INIT_CWD'] ?? '.', process.argv[2] ?? 'tarballs')
-const directories = neededPackages(process.argv.slice(3))
+const directories = readPackageArguments()
 const install = pnpmCommand(['install', '--frozen-lockfile'])
 execFileSync(install.program, install.args, options)
 execFileSync('node_modules/.bin/tsc', ['-b', ...directories], options)
@@ -25,3 +25,12 @@ rmSync(scratch, { recursive: true })
 console.log(
   `In your project, install them together, with npm, pnpm or yarn:\n  npm add -D ${quoteWord(target)}/kubewire-*.tgz`,
 )
+
+function readPackageArguments() {
+  try {
+    return neededPackages(process.argv.slice(3))
+  } catch (error) {
+    console.error(error.message)
+    return process.exit(2)
+  }
+}
