@@ -22,7 +22,8 @@ const usage = `usage: npm run release -- REGISTRY [flags]     such as registry.e
   --build-to DIR     only build, and save the images as DIR/DAEMON-ARCH.tar
   --from DIR         push the images that --build-to saved, instead of building
   --flat             push each chart to REGISTRY/DAEMON-chart, for a registry that allows two path parts, such as Docker Hub
-  --plain-http       the registry has no TLS`
+  --plain-http       the registry has no TLS
+  --unreleased       push although CHANGELOG.md has changes that the version lacks; for a test registry`
 
 const options = {
   rebuild: { type: 'boolean', default: false },
@@ -33,6 +34,7 @@ const options = {
   from: { type: 'string' },
   flat: { type: 'boolean', default: false },
   'plain-http': { type: 'boolean', default: false },
+  unreleased: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 }
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -68,6 +70,10 @@ function main() {
   const name = positionals[0].replace(/\/$/, '')
   if (!registryName.test(name))
     throw new Error(`expected a host and a path in lower case, without a scheme; got "${name}"`)
+  if (!flags.unreleased && /^## Unreleased$/m.test(readFileSync(join(root, 'CHANGELOG.md'), 'utf8')))
+    throw new Error(
+      `CHANGELOG.md has unreleased changes, so this is not version ${version}; check out a release, or pass --unreleased`,
+    )
   publish(name, flags)
 }
 

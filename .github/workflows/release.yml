@@ -32,6 +32,8 @@ jobs:
         run: |
           git merge-base --is-ancestor HEAD origin/main
           test "$(jq -r '"v" + .version' packages/*/package.json apps/*/package.json | sort -u)" = "$GITHUB_REF_NAME"
+      - name: The changelog has no unreleased changes
+        run: if grep -x '## Unreleased' CHANGELOG.md; then exit 1; fi
       # GitHub would create a missing environment without any protection.
       - name: The environment requires an approval
         run: gh api "repos/$GITHUB_REPOSITORY/environments/release" | jq -e 'any(.protection_rules[]; .type == "required_reviewers")'

@@ -1,9 +1,9 @@
 // What the release script asks of its programs. `npm run e2e` rehearses it with the real ones.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
 const { version } = JSON.parse(readFileSync('apps/kubewire/package.json', 'utf8'))
@@ -26,7 +26,7 @@ const index = {
 }
 
 /** Runs it beside saved images for amd64, with stand-ins for its programs. They note their arguments. */
-function release(args, programs = {}) {
+function release(args, programs = {}, changelog = `## ${version}`) {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-release-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const log = join(directory, 'calls')
@@ -42,13 +42,26 @@ function release(args, programs = {}) {
   })
   for (const [name, end] of scripts.filter(([, script]) => script !== undefined))
     writeFileSync(join(directory, name), `#!/bin/sh\necho ${name} "$@" >> ${log}\n${end}\n`, { mode: 0o755 })
+  const checkout = join(directory, 'checkout')
+  for (const path of ['tools/release.mjs', 'tools/release']) cpSync(path, join(checkout, path), { recursive: true })
+  for (const path of ['apps', 'deploy']) symlinkSync(resolve(path), join(checkout, path))
+  writeFileSync(join(checkout, 'CHANGELOG.md'), changelog)
   const env = { PATH: directory, INIT_CWD: directory }
-  const { status, stderr } = spawnSync(process.execPath, ['tools/release.mjs', ...args.split(' ')], {
+  const { status, stderr } = spawnSync(process.execPath, [join(checkout, 'tools/release.mjs'), ...args.split(' ')], {
     env,
     encoding: 'utf8',
   })
   return { status, stderr, calls: existsSync(log) ? readFileSync(log, 'utf8') : '' }
 }
+
+it.each([
+  ['registry.test/team', 1],
+  ['registry.test/team --unreleased', 0],
+  ['--build-to out', 0],
+])('with unreleased changes, "%s" exits with %i', (args, exitCode) => {
+  const { status, calls } = release(args, {}, '## Unreleased\n')
+  expect([status, calls === '']).toEqual([exitCode, exitCode === 1])
+})
 
 it('builds each image without cached layers or base images', () => {
   const { status, calls } = release('--build-to out --arch arm64')

@@ -53,7 +53,7 @@ async function rehearseRelease(shell: Workstation): Promise<void> {
   const { cluster, directory } = shell
   const pushed = `${loopbackRegistry}/team`
   // The base images are stand-ins that cannot be pulled, so the script gets the images ready-made, as in the workflow.
-  const preamble = `npm() { shift 3 && node '${repository}/tools/release.mjs' ${pushed} "\${@:2}" --from images --plain-http; }
+  const preamble = `npm() { shift 3 && node '${repository}/tools/release.mjs' ${pushed} "\${@:2}" --from images --plain-http --unreleased; }
     helm() { command helm "$@" --plain-http; }
     export CONTAINERS_STORAGE_CONF=$PWD/storage.conf; REGISTRY=${pushed}`
   const storage = `[storage]\ndriver = "vfs"\ngraphroot = "${directory}/storage"\nrunroot = "${directory}/storage-run"\n`
