@@ -24,7 +24,7 @@ export interface PropertySpec extends Arity {
    * property" instead of "wrong argument count".
    */
   readonly readsExtraArgumentAsProperty?: boolean
-  /** @deprecated Use `readsExtraArgumentAsProperty`. */
+  /** @deprecated Since 0.5.0. Use `readsExtraArgumentAsProperty`. */
   readonly readsOn?: boolean
 }
 
