@@ -122,8 +122,6 @@ describe('the settings among the manifests of a scenario', () => {
   const settings = (data) => configMap('ingress-nginx', 'ingress-nginx-controller', data)
   const blocked = { 'block-cidrs': '127.0.0.1' }
   const status = (code) => ({ requests: [{ host: 'a.test', expect: { status: code } }] })
-  const corefile = configMap('kube-system', 'coredns', { Corefile: '. {\n acl {\n block\n }\n}' })
-  const refused = { queries: [{ q: 'a.test. A', expect: { rcode: 'REFUSED' } }] }
 
   it.each([
     ['apply', settings(blocked), status(403), 'passed'],
@@ -137,8 +135,6 @@ describe('the settings among the manifests of a scenario', () => {
     ['yield to flags', settings(blocked), { ...status(404), flags: ['--configmap=a/b'] }, 'passed'],
     ["do not include an application's ConfigMap", configMap('shop', 'web', blocked), status(404), 'passed'],
     ['skip a request behind an include', settings({ 'http-snippet': 'include a.conf;' }), status(404), 'skipped'],
-    ['include the Corefile', corefile, refused, 'passed'],
-    ['yield to corefile', corefile, { ...refused, corefile: '. {\n whoami\n}' }, 'failed'],
   ])('%s', async (_, manifest, scenario, outcome) => {
     await writeFile(join(dir, 'objects.json'), JSON.stringify(manifest))
     await writeFile(join(dir, 'case.yaml'), JSON.stringify({ manifests: ['objects.json'], ...scenario }))

@@ -3,18 +3,15 @@
 // name. `manifestObjects` infers what a live cluster would add, given the ingress controller's `flags`. Placeholders
 // in the scenario, such as `{{service/shop/tea}}`, become IP addresses in that cluster.
 
-import { isDnsCase } from '@kubewire/dns-core/cases'
 import { type ClusterSnapshot, joinHostPort, type KubeObject, printRef, refOf, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile } from '@kubewire/kube-model/cases'
 import { manifestObjects } from '@kubewire/kube-model/infer'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { inferControllerOptions } from '@kubewire/nginx-gen/internal'
-import { corefileOf, defaultCorefileName } from '../input/corefile-input.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
 
 /**
  * Returns the scenario's data with the complete `cluster`, and with the placeholders in its other keys replaced.
- * A DNS scenario without a `corefile` gets that of the cluster's ConfigMap, if there is one.
  *
  * @throws ArgumentError if an address placeholder names an object that does not exist
  */
@@ -30,9 +27,7 @@ export function buildScenarioCluster(data: CaseFile['data'], manifests: readonly
       : manifestObjects(combined, inferControllerOptions(combined, flags).options)
   const snapshot = snapshotOf(cluster)
   const { cluster: _, ...rest } = data
-  const { text, fileName } = corefileOf(snapshot)
-  const hasCorefile = isDnsCase(data) && fileName !== defaultCorefileName
-  return { ...(hasCorefile && { corefile: text }), ...(fillPlaceholders(rest, snapshot) as CaseFile['data']), cluster }
+  return { ...(fillPlaceholders(rest, snapshot) as CaseFile['data']), cluster }
 }
 
 /** Matches `{{endpoints/NAMESPACE/SERVICE}}`, optionally with `:PORT` (a name or number) after the Service. */
