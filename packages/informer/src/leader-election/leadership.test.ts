@@ -301,7 +301,7 @@ describe('a shutdown during a renewal', () => {
 describe('the arguments of an election', () => {
   const lease = { name: 'l', namespace: 'n', identity: 'one', signal: new AbortController().signal }
 
-  it.each([{ identity: undefined }, { identity: '' }, { retryPeriodSeconds: 0 }])('rejects %o', async (option) => {
+  it.each([{ identity: undefined }, { identity: '' }])('rejects %o', async (option) => {
     const { cluster } = leaseServer()
     const [name] = Object.keys(option)
     expect(() => watchLeadership(cluster, { ...lease, ...option })).toThrow(name)

@@ -68,7 +68,7 @@ const clusterClosed = Symbol('the cluster was closed')
  * over. By default, unsubscribing releases the Lease. Closing the cluster ends the election without releasing it. Most
  * programs need `runAsLeader` instead.
  *
- * @throws Error if `identity` is empty, or the durations are not positive or contradict each other
+ * @throws Error if `identity` is empty, or the durations contradict each other
  */
 export function watchLeadership(cluster: Cluster, options: LeaseOptions): Observable<Leadership> {
   const election = resolveElectionSettings(options)
@@ -177,7 +177,6 @@ function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
   const { name, namespace, identity, clock = systemClock, random = Math.random } = options
   // A Lease without a holder identity counts as released, so every candidate could take it.
   if (!identity) throw new Error(`expected a unique identity, such as the Pod name, got ${JSON.stringify(identity)}`)
-  if (retryPeriodSeconds <= 0) throw new Error(`expected a positive retryPeriodSeconds, got ${retryPeriodSeconds}`)
   const isValid =
     leaseDurationSeconds > renewDeadlineSeconds && renewDeadlineSeconds > jitterFactor * retryPeriodSeconds
   if (!isValid) {
