@@ -3,6 +3,7 @@
 // Source: nginx ngx_http_access_module, ngx_http_auth_basic_module, ngx_http_auth_request_module, satisfy.
 
 import { rangeContains } from './address.ts'
+import { answerAuthSubrequest } from './auth-subrequest.ts'
 import { effectiveDirectives, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 import { expandFor, wholeOutcome } from './undecided.ts'
@@ -19,7 +20,7 @@ export interface AccessCheck {
   readonly status: number
   readonly description: string
   /** The machine-readable tag for the trace, such as `address-denied`. It is ignored if the check allows access. */
-  readonly tag: NonNullable<TraceStep['fact']>
+  readonly tag?: TraceStep['fact']
 }
 
 interface AccessResult {
@@ -55,7 +56,7 @@ function applySatisfyAll(checks: readonly AccessCheck[]): AccessResult {
 /** With `satisfy any`, one check that allows the request is enough. Otherwise the last check gives the tag. */
 function applySatisfyAny(checks: readonly AccessCheck[]): AccessResult {
   if (checks.some(({ result }) => result === 'allowed')) return { checks, status: undefined, tag: undefined }
-  const tag = checks.at(-1)?.tag
+  const tag = checks.findLast((check) => check.tag !== undefined)?.tag
   if (checks.some(({ result }) => result === 'unknown')) return { checks, status: undefined, tag }
   // Every check denied the request. 401 takes precedence over 403, because the client may still authenticate.
   const denial = checks.find(({ status }) => status === 401) ?? checks[0]
@@ -114,6 +115,17 @@ function authRequestCheck(levels: readonly (readonly SourceNode[])[], state: Req
   const uri =
     luaAuthHook === undefined ? expandVariables(node?.args[0] ?? 'off', state) : variableValue('auth_path', state)
   if (node === undefined || uri === 'off') return undefined
+  const response = answerAuthSubrequest(levels[1] ?? [], uri, state)
+  if (response !== undefined) {
+    const { status } = response
+    return {
+      node: response.node,
+      result: status < 300 ? 'allowed' : 'refused',
+      status: status === 401 || status === 403 ? status : 500,
+      description: `a snippet answers the subrequest with ${status}`,
+      ...(status === 401 && { tag: 'needs-subrequest' }),
+    }
+  }
   return {
     node,
     result: 'unknown',

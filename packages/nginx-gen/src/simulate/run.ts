@@ -39,7 +39,7 @@ import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
 import { expandFor, markUndecided, responseHeaderPart, responseStatus, wholeOutcome } from './undecided.ts'
 import { unsupportedRegexSteps } from './unknown-patterns.ts'
 import { unreadIncludeSteps } from './unread-includes.ts'
-import { type RequestState } from './variables.ts'
+import type { RequestState } from './variables.ts'
 
 /** The options of `simulateRequest`. */
 export interface SimulateOptions {
@@ -263,7 +263,12 @@ function runAccessPhase({ state, steps, levels }: SimulationRun): number | undef
   const access = checkAccess(levels, state)
   // `access.tag` is the tag of the check that decides the request. Only steps with that tag get a `fact`.
   for (const { node, description, result, tag } of access.checks)
-    steps.push({ phase: 'access', node, what: `${result}: ${description}`, ...(tag === access.tag && { fact: tag }) })
+    steps.push({
+      phase: 'access',
+      node,
+      what: `${result}: ${description}`,
+      ...(tag && tag === access.tag && { fact: tag }),
+    })
   const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
   // Lua runs last in this phase, unless an earlier check has settled the matter.
   const isSettled = satisfiesAny
