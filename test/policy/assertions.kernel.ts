@@ -61,7 +61,9 @@ describe.skipIf(whyNoNetns() !== undefined)('no untrue assertion passes', () => 
       // Each run of `explain` reads the files again.
       const connection = aboutConnection(request, reply).filter(({ explain }) => !explain || at < 2)
       all.push(...aboutResponse(request, reply), ...serving, ...connection)
-      if (!isAdmitted(reply)) denials.push(...[...serving, ...connection].filter(({ isTrue }) => !isTrue))
+      // Incomplete files do not show that a Secret is missing.
+      if (!isAdmitted(reply) && ![site.site, site.api].some((one) => one?.['auth-secret'] === 'absent'))
+        denials.push(...[...serving, ...connection].filter(({ isTrue }) => !isTrue))
     }
     const withPods = await evaluator.findWrongPasses(files, all, true)
     return {

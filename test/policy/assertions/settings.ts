@@ -1,7 +1,6 @@
 // Values for the annotations and ConfigMap keys of the registries. Every URL and address names a mock of the test.
 
-import { annotations } from '../../../packages/nginx-gen/src/read/annotations/registry.ts'
-import { settings } from '../../../packages/nginx-gen/src/read/config-map/registry.ts'
+import { annotations, settings } from '@kubewire/nginx-gen'
 import type { Seeded } from '../../differential/seeded.ts'
 import { loginUrl, mirrorUrl } from './mocks.ts'
 import { httpSnippets, locationSnippets, privilegedSnippets, serverSnippets } from './snippets.ts'
@@ -9,7 +8,7 @@ import { httpSnippets, locationSnippets, privilegedSnippets, serverSnippets } fr
 export type Settings = Record<string, string>
 
 /** Names that are not sampled, and why. */
-export const unsampled: readonly (readonly [RegExp, string])[] = [
+const unsampled: readonly (readonly [RegExp, string])[] = [
   [/^(?:backend-protocol|fastcgi-.*|proxy-ssl-.*|ssl-passthrough)$/, 'the mocks speak only plain HTTP'],
   [/modsecurity|owasp|brotli|geoip2/, 'the set-up does not install the module'],
   [/opentelemetry|^otel-|^otlp-|syslog|^enable-ocsp$/, 'nginx would contact a server that has no mock'],
@@ -47,7 +46,12 @@ const chosenValues: Record<string, readonly string[]> = {
   'auth-secret-type': ['auth-file'],
   'auth-signin': elsewhere,
   'auth-signin-redirect-param': ['next'],
-  'auth-snippet': ['proxy_set_header X-Asked yes;', 'return 403;', 'if ($request_uri ~ ^/api) { return 200; }'],
+  'auth-snippet': [
+    'if ($pid) { return 200; }',
+    'proxy_set_header X-Asked yes;',
+    'return 403;',
+    'if ($request_uri ~ ^/api) { return 200; }',
+  ],
   'auth-tls-error-page': elsewhere,
   'auth-tls-match-cn': ['CN=client'],
   'auth-tls-secret': ['victim/ca'],

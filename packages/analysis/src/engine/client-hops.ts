@@ -56,7 +56,8 @@ export function prepareSimulation(
   request: WebRequest,
   endpoints: 'actual' | 'assumed',
 ): readonly [Model, SimulatedRequest] {
-  const assumptions = { hasEndpoints: endpoints === 'assumed', hasCertificate: request.credentials !== undefined }
+  const hasCertificate = request.credentials !== undefined && request.scheme === 'https'
+  const assumptions = { hasEndpoints: endpoints === 'assumed', hasCertificate }
   const key = JSON.stringify(assumptions)
   const prepared = preparedModels(model).get(key) ?? prepareModel(model, assumptions)
   preparedModels(model).set(key, prepared)

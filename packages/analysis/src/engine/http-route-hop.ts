@@ -203,7 +203,7 @@ function accessCheckHops(
 
 /** Returns a hop if a directive answers in place of the rule, as with `block-user-agents` or a snippet. */
 function ownResponseHop({ trace, decision }: RequestBranch, object: ObjectRef): Hop | undefined {
-  const isDenied = decision.kind === 'denied' && decision.by === 'directive'
+  const isDenied = decision.kind === 'denied' && decision.by !== 'address'
   const isByDirective = trace.steps.some(
     ({ node }) => node?.name === 'return' || (node?.isSnippet && node.name === 'rewrite'),
   )

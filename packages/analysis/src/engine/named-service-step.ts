@@ -3,17 +3,16 @@
 //
 // A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 
-import { keyOf, type Service } from '@kubewire/kube-model'
+import { keyOf, parseIp, type Service } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
-import { listServiceEntryPoints } from '../input/service-entry-points.ts'
+import { listServiceEntryPoints, type ServiceEntryPoint } from '../input/service-entry-points.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'
 import { bestByVerdict, verdictOf } from './hop.ts'
 import { isNodePeer } from './peers.ts'
 import { continueAfter, type ServiceCall, type StepInputs, type StepPlan } from './plan.ts'
 import { planServiceCall } from './proxy-service.ts'
-import { addressOfEntryPoint } from './service-addresses.ts'
 
 /**
  * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
@@ -59,6 +58,13 @@ export function runNamedServiceStep(
   const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
   if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
   return entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
+}
+
+/** Returns how a client addresses an entry point. kube-proxy treats an external IP like that of a load balancer. */
+export function addressOfEntryPoint(entryPoint: ServiceEntryPoint): Pick<ServiceCall, 'via' | 'ip'> {
+  return entryPoint.kind === 'externalIP'
+    ? { via: 'loadBalancer', ip: parseIp(entryPoint.address) }
+    : { via: entryPoint.kind }
 }
 
 /** Follows `fallback` unless `plan` reaches its destination, and keeps the more open of the two paths. */

@@ -1,9 +1,7 @@
 // Looks up the addresses, host names and ports at which a Service is reachable, for the steps of `explain`.
 
-import { parseIp, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
-import type { ServiceEntryPoint } from '../input/service-entry-points.ts'
+import { type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import type { ExplainContext } from './explain-context.ts'
-import type { ServiceCall } from './plan.ts'
 
 /**
  * Returns a Service's load balancer addresses and external IPs. Uses `spec.loadBalancerIP` if the status has no
@@ -18,13 +16,6 @@ export function externalAddresses({ spec = {}, status }: Service): readonly stri
     ...(spec.externalIPs ?? []),
     ...(spec.loadBalancerIP && balancers.length === 0 ? [spec.loadBalancerIP] : []),
   ]
-}
-
-/** Returns how a client addresses an entry point. kube-proxy treats an external IP like that of a load balancer. */
-export function addressOfEntryPoint(entryPoint: ServiceEntryPoint): Pick<ServiceCall, 'via' | 'ip'> {
-  return entryPoint.kind === 'externalIP'
-    ? { via: 'loadBalancer', ip: parseIp(entryPoint.address) }
-    : { via: entryPoint.kind }
 }
 
 /**

@@ -5,6 +5,7 @@ import { routedServices } from '../engine/hop.ts'
 import { diff } from '../index.ts'
 import { controllerSettings, secret } from '../testing/changes.ts'
 import { app, configMap, deployment, gateway, ingress, route, routeRuleTo, service } from '../testing/objects.ts'
+import { pem } from '../testing/pem.ts'
 import { explain } from './explain.ts'
 
 const question = { from: '203.0.113.9', to: 'http://shop.test/' }
@@ -66,6 +67,7 @@ describe.each([
   it.each([
     ['if (-f /down) { return 503; }', 'unknown', 'if (-f /down)', false],
     ['return 403;', 'fails', '403', false],
+    ['return 404;', 'fails', '404', false],
     ['expires 1h;', 'reaches', 'web', true],
   ])('%s gives %s', async (text, verdict, summary, isRouted) => {
     const diagnosis = await explain(withSnippet(text), question)
@@ -87,6 +89,30 @@ describe.each([
 it('fails a denied client although Lua runs after the allow list', async () => {
   const settings = controllerSettings({ 'location-snippet': 'access_by_lua_file a.lua;' })
   expect(await explain([...app('shop/web'), site(allowList), settings], question)).toMatchObject({ verdict: 'fails' })
+})
+
+it.each([
+  ['/open', 'reaches'],
+  ['/other', 'fails'],
+])('with an auth-snippet that exempts /open, a request for %s without credentials %s', async (path, verdict) => {
+  const settings = controllerSettings({
+    'global-auth-url': 'http://auth.test/',
+    'global-auth-snippet': 'if ($request_uri = /open) { return 200; }',
+  })
+  const diagnosis = await explain([...app('shop/web'), site(), settings], {
+    to: `http://shop.test${path}`,
+    credentials: ['none'],
+  })
+  expect(diagnosis.verdict).toBe(verdict)
+})
+
+it.each([
+  ['https', 'reaches'],
+  ['http', 'fails'],
+])('with auth-tls-match-cn, a request over %s with all credentials %s', async (scheme, verdict) => {
+  const rule = site({ 'auth-tls-secret': 'shop/ca', 'auth-tls-match-cn': 'CN=a', 'force-ssl-redirect': 'true' })
+  const objects = [...app('shop/web'), rule, secret('shop/ca', { 'ca.crt': pem.certificate })]
+  expect(await explain(objects, { to: `${scheme}://shop.test/`, credentials: ['all'] })).toMatchObject({ verdict })
 })
 
 const restricted = { type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8'] }

@@ -12,7 +12,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { assumeClasses, classOf } from '@kubewire/kube-model/infer'
-import { type Translation } from '@kubewire/nginx-gen'
+import type { Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { inferControllerOptions } from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from './api-versions.ts'
