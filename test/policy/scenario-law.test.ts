@@ -5,7 +5,7 @@ import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { ingressOf } from '@kubewire/nginx-gen/testing'
 import { expect, it } from 'vitest'
 import { parseCase } from '../../apps/kubewire/src/cases/read-case.ts'
-import { runCase } from '../../apps/kubewire/src/cases/run-case.ts'
+import { runCase } from '../../apps/kubewire/src/commands/run-case.ts'
 import { forSeeds } from './for-seeds.ts'
 import { object, policy, seededCluster, withAges } from './referee-cluster.ts'
 

@@ -58,7 +58,7 @@ export function startKustomize(
   const environment = options.allowsDownloads ? {} : { GIT_ALLOW_PROTOCOL: 'none' }
   const start = (env?: object): WaitForOutput =>
     startProgram(workspace, directory, 'kubectl', ['kustomize', ...flags, target], { ...environment, ...env })
-  return options.usesHelm ? startPinned(workspace, start, options.readInputs) : start()
+  return options.usesHelm ? startPinned(workspace.unstableFields, start, options.readInputs) : start()
 }
 
 /**
@@ -101,7 +101,7 @@ export function startHelmTemplate(
   // Values from a pipe or a URL cannot be read again, so what is behind a field would be unknown.
   if (!values.every((file) => existsSync(file) && statSync(file).isFile())) return start()
   const isRemote = !isAbsolute(chart)
-  return startPinned(workspace, start, () => ({
+  return startPinned(workspace.unstableFields, start, () => ({
     files: readInputFiles(chart, isRemote ? [] : [chart]),
     values: values.map((file) => readFileText(file)),
     set: [...set, ...setString],

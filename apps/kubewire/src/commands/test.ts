@@ -13,12 +13,12 @@ import {
 import { exampleFiles } from '../cases/example-files.ts'
 import { findCaseFiles } from '../cases/find-case-files.ts'
 import { parseCase } from '../cases/read-case.ts'
-import { runCase } from '../cases/run-case.ts'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { readFileOrStdin } from '../input/read-text.ts'
 import type { Output } from '../output/output.ts'
 import { writeStderrLines } from '../output/output.ts'
+import { runCase } from './run-case.ts'
 
 const flags = {
   init: { kind: 'bool', default: false, help: 'create example scenarios in DIR (default kubewire-tests)' },

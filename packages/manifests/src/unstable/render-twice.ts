@@ -5,15 +5,15 @@ import { relative } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
 import { listFilesFollowingLinks } from '../read-file.ts'
-import type { Workspace } from '../workspace.ts'
 import { digestFieldSources, mayBeUnstable, mayReadClock, type RenderInputs } from './field-sources.ts'
+import type { UnstableFields } from './unstable-fields.ts'
 
 // These zones are 26 hours apart, so even a date without a time differs between them.
 const [firstZone, secondZone] = [{ TZ: 'Etc/GMT+12' }, { TZ: 'Etc/GMT-14' }]
 
 /** Starts a rendering, and returns a function that waits for its output and pins the unstable fields. */
 export function startPinned(
-  { unstableFields }: Workspace,
+  unstableFields: UnstableFields | undefined,
   start: (env?: object) => () => string,
   readInputs: () => RenderInputs,
 ): () => string {

@@ -15,11 +15,11 @@ import {
   isMapping,
   readNearestConfig,
 } from '@kubewire/manifests/internal'
+import type { ParsedCase } from '../cases/read-case.ts'
 import { InputError } from '../exit-code.ts'
 import { readFiles } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
 import { writeStderrLines } from '../output/output.ts'
-import type { ParsedCase } from './read-case.ts'
 
 /**
  * Runs a scenario. An unexpected error while evaluating it, or a scenario without assertions, gives one failed probe.
