@@ -9,6 +9,7 @@ import { whyNoNetns } from '../harness/netns.ts'
 import { openLab } from '../ingress/lab/open-lab.ts'
 import { aboutConnection, aboutResponse, aboutServing, isAdmitted } from './assertions/about-requests.ts'
 import { createEvaluator, withoutPods } from './assertions/evaluate.ts'
+import { loginUrl } from './assertions/mocks.ts'
 import {
   allowingSnippets,
   controllerOf,
@@ -83,7 +84,17 @@ describe.skipIf(whyNoNetns() !== undefined)('no untrue assertion passes', () => 
       { configMap: withHeader, site: { 'configuration-snippet': 'more_clear_headers X-Frame-Options;' } },
       200,
     ],
-  ])('with %s', async (_, site, status) => {
+    ['an allow list before a host without rules', { configMap: allowList }, 403, { host: 'alias.test' }],
+    [
+      'a sign-in page',
+      {
+        configMap: {},
+        site: { 'auth-type': 'basic', 'auth-secret': 'users', 'auth-url': loginUrl, 'auth-signin': loginUrl },
+      },
+      302,
+      { path: '/x?q=1', hasCredentials: false },
+    ],
+  ])('with %s', async (_, site, status, changes = {}) => {
     const request = {
       scheme: 'http',
       method: 'GET',
@@ -92,6 +103,7 @@ describe.skipIf(whyNoNetns() !== undefined)('no untrue assertion passes', () => 
       client: '198.51.100.7',
       headers: {},
       hasCredentials: true,
+      ...changes,
     }
     expect(await findWrongPasses(site, [request])).toMatchObject({ replies: [{ status }], wrongPasses: [] })
   })

@@ -92,8 +92,7 @@ export function rulesOf({ site, api, canary, route: extension, isApiEmpty, hasTl
 
 /** Returns what describes the lab's controller in the files. */
 export function controllerOf({ configMap: data, hasWorkload }: SiteSettings) {
-  // Files do not say whether a Gateway shares the controller's address, so its listener covers only the route's host.
-  const edge = gateway('ingress', 'edge', [{ hostname: 'route.test', allowedRoutes: { namespaces: { from: 'All' } } }])
+  const edge = gateway('ingress', 'edge', [{ allowedRoutes: { namespaces: { from: 'All' } } }])
   if (!hasWorkload) return [edge, configMap('ingress', 'ingress-nginx-controller', data)]
   const labels = { app: 'controller' }
   const args = ['/nginx-ingress-controller', '--configmap=$(POD_NAMESPACE)/settings']

@@ -11,6 +11,7 @@ import type { GatewayModel, GatewayPort } from '../read/model/gateway.ts'
 import type { FeatureValues } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
 import { memoizeByIdentity } from '../read/model/once-per-object.ts'
+import { decideRequest } from './decide.ts'
 import {
   ingressesTakePrecedence,
   ingressOwnsRequest,
@@ -19,6 +20,7 @@ import {
   reachablePorts,
 } from './gateway-listener.ts'
 import { traceTarget } from './gateway-target.ts'
+import { traceIngressRequest } from './ingress.ts'
 import { normalizeHostHeader, normalizeTarget, type SimulatedRequest, withRequestDefaults } from './request.ts'
 import { simulatedConfigOf } from './running-config.ts'
 import type { Trace } from './trace.ts'
@@ -87,12 +89,22 @@ export function simulateGateway(
   if (best === undefined) return undefined
   const { port, listener, gatewayMatch } = best
   if (isOnSharedAddress && ingressesTakePrecedence(model, table, normalized, gatewayMatch)) return undefined
+  const goesToCatchAll = isOnSharedAddress && port.localPort === undefined && gatewayMatch.routeHostnames.length === 0
+  if (goesToCatchAll && !isPlainNotFound(model, request)) return undefined
   const rules = matchedRules(model.gateway, gatewayMatch.matches)
   const branches = traceBranches(model, model.gateway, request, port, rules[0], isChallenge)
   const others = otherCandidates
     .filter((other) => other.gatewayMatch.matches.length > 0)
     .map((other) => other.port.gateway)
   return { port, listener, rules, branches, others, isUncertain: gatewayMatch.isUncertain }
+}
+
+/** Reports whether the catch-all server of the Ingresses answers as a listener without routes does. */
+function isPlainNotFound(model: Model, request: SimulatedRequest): boolean {
+  const decision = decideRequest(model, request, traceIngressRequest(model, request))
+  const { settings } = model
+  const hasSnippet = settings['http-snippet'] || settings['server-snippet'] || settings['location-snippet']
+  return !hasSnippet && decision.kind === 'denied' && (decision.by === 'no-rule' || decision.by === 'listener')
 }
 
 /** Looks up the route and the rule of each match. */

@@ -4,6 +4,7 @@
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
 import { capturesOf, compilePattern, type PatternMatch } from '../language/values/pattern.ts'
+import { escapeRequestUriCode } from '../read/annotations/external-auth-signin.ts'
 import { markUncertainBranch, markUncertainVariable } from './snippet-effects.ts'
 import type { SourceNode } from './source-tree.ts'
 import { expandFor, markUndecided, responseHeaderPart, wholeOutcome } from './undecided.ts'
@@ -63,8 +64,8 @@ function runDirectives(
       if (response !== undefined) return response
     } else if (node.name === 'set') {
       setVariable(node, state)
-    } else if (node.name === 'set_by_lua' || node.name === 'set_by_lua_file') {
-      markUncertainVariable(state, node, node)
+    } else if (node.name.startsWith('set_')) {
+      setByModule(node, state)
     } else if (node.name === 'break') {
       progress.stopped = true
     } else if (node.name === 'return') {
@@ -105,6 +106,14 @@ function setVariable(node: SourceNode, state: RequestState): void {
   } else state.values.set(name, value)
   if (uncertainBy === undefined) state.uncertainty?.variables.delete(name)
   else markUncertainVariable(state, node, uncertainBy)
+}
+
+/** Runs a directive such as `set_by_lua`. Only the escaping of the request URI for a sign-in page is simulated. */
+function setByModule(node: SourceNode, state: RequestState): void {
+  const [variable = '', source] = node.args
+  const escapesUri = source === (node.name === 'set_escape_uri' ? '$request_uri' : escapeRequestUriCode)
+  if (escapesUri) state.values.set(variable.slice(1), encodeURIComponent(state.request.target))
+  else if (variable.startsWith('$')) markUncertainVariable(state, node, node)
 }
 
 function evaluateReturn(node: SourceNode, state: RequestState): RewriteResponse {

@@ -58,10 +58,12 @@ export function signinUrl(signin: string, parameter: string): string {
   return hasParameter ? signin : `${signin}&${redirectParameter}`
 }
 
+export const escapeRequestUriCode = 'return ngx.escape_uri(ngx.var.request_uri)'
+
 /**
  * Sets `$escaped_request_uri` to the request URI, escaped for use as a query parameter. Without Lua it is not escaped.
  */
 export function renderEscapedRequestUri({ options }: Pick<RenderContext, 'options'>): ConfigNode {
   if (!hasLua(options)) return directive('set', '$escaped_request_uri', '$request_uri')
-  return directive('set_by_lua', '$escaped_request_uri', literal('return ngx.escape_uri(ngx.var.request_uri)'))
+  return directive('set_by_lua', '$escaped_request_uri', literal(escapeRequestUriCode))
 }
