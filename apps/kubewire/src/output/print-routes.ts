@@ -1,6 +1,6 @@
 // Prints the routing table for `kubewire ingress render`. ingress-ts, the replacement for ingress-nginx, keeps most
 // hosts as data in this table. Only "static" hosts get their own nginx server block. Each route in the table refers to
-// a settings class: a named nginx location that all routes with the same directives share.
+// a settings class.
 //
 // A host is printed with one line per path, in this form:
 //

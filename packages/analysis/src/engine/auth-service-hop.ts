@@ -17,9 +17,9 @@ type FieldLocation = Pick<HopProblem, 'object' | 'field'>
 const isIngressNginx = memoizeByIdentity(runsIngressNginx)
 
 /**
- * Returns a failing hop (step of the connection) if the client is stopped by a broken auth Service, or by a sign-in
- * page behind the same authentication. The hop has `needsLogin` set, because the URL is still protected. Otherwise
- * returns undefined, and may add a note to `context`.
+ * Returns a failing hop if the client is stopped by a broken auth Service, or by a sign-in page behind the same
+ * authentication. The hop has `needsLogin` set, because the URL is still protected. Otherwise returns undefined, and
+ * may add a note to `context`.
  *
  * @param fields - The fields that configure `auth-url` and `auth-signin`, to report as the cause.
  */

@@ -12,8 +12,8 @@ import { nextStep, type StepInputs, type StepPlan } from './plan.ts'
 import type { BackendReference } from './web-request.ts'
 
 /**
- * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop (the
- * result of a step) that reports this, and suggests a similar one if there is any.
+ * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop that
+ * reports this, and suggests a similar one if there is any.
  */
 export function backendHop(context: ExplainContext, { from, reference }: StepInputs['backend']): StepPlan {
   const { service: ref, port, protocol = 'TCP' } = reference

@@ -1,7 +1,7 @@
-// Checks a client's address and credentials against nginx's access controls, and reports the result as hops (steps of
-// the connection) for `explain`. Ingresses and HTTPRoutes share this code. `failingHop` and `unknownHop` build a hop
-// that does not pass, from its layer (`route`), a description (`what`) and advice (`fix`). A request's `clientIp` and
-// `credentials` are undefined if the user did not give them.
+// Checks a client's address and credentials against nginx's access controls, and reports the result as hops for
+// `explain`. Ingresses and HTTPRoutes share this code. `failingHop` and `unknownHop` build a hop that does not pass,
+// from its layer (`route`), a description (`what`) and advice (`fix`). A request's `clientIp` and `credentials` are
+// undefined if the user did not give them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { defaultBackendName, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'

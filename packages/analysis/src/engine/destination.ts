@@ -1,9 +1,8 @@
 // The step of `explain` that finds what owns a destination IP address: a Service, a node port, an ingress controller, a
 // Gateway or a Pod.
 //
-// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next. An
-// *entry point* is an Ingress class or Gateway that could take the request. The client (`from`) is a `pod`, a Pod that
-// is not in the input (`unseen`), or an `address`, such as a node's.
+// An *entry point* is an Ingress class or Gateway that could take the request. The client (`from`) is a `pod`, a Pod
+// that is not in the input (`unseen`), or an `address`, such as a node's.
 
 import { contains, type Ip, joinHostPort, type ObjectRef, parseCidr, type Service } from '@kubewire/kube-model'
 import type { Flow } from '../policy/network-policy.ts'

@@ -1,8 +1,7 @@
 // Finds out why a name does not resolve, for the DNS step of `explain` (dns-hop.ts). The cause is in the Service, in
 // the Pod's DNS settings or in the Corefile.
 //
-// A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`. `zone` is
-// the cluster domain with its final dot: `cluster.local.`.
+// `zone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import { corefileOf } from '../input/corefile-input.ts'

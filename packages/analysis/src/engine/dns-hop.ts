@@ -1,7 +1,6 @@
 // The DNS step of `explain`. It checks that the client's query reaches the DNS Pods (dns-query-path.ts), and interprets
 // the simulated lookup from look-up.ts. If the name does not resolve, dns-failures.ts finds the cause.
 //
-// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 // `clusterZone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Ip, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'

@@ -1,7 +1,5 @@
 // Checks that a Pod's DNS query reaches the DNS Pods, for the DNS step of `explain` (dns-hop.ts). A NetworkPolicy or a
 // kube-dns Service without endpoints can prevent that.
-//
-// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 
 import type { Service } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/known-pods.ts'

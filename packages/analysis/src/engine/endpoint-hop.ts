@@ -1,8 +1,7 @@
 // The `endpoint` step of `explain`, which handles the Pod or address that receives a connection. If it is an ingress
 // controller, the path continues. Otherwise the step checks whether anything is likely to listen on the port.
 //
-// A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`. Its stage is
-// `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
+// A hop's stage is `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
 
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/known-pods.ts'

@@ -91,8 +91,8 @@ export function noteAssumption(
 }
 
 /**
- * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `fails` if the object
- * is known not to exist, and `unknown` otherwise.
+ * Returns the hop for an object that is not in the input. Its verdict is `fails` if the object is known not to exist,
+ * and `unknown` otherwise.
  *
  * @param problem - the fix, and optionally the referring object and field. Used only if the verdict is `fails`.
  * @param hint - text to append to the description, such as a similar name

@@ -1,5 +1,5 @@
-// Checks a Gateway's source ranges and authentication settings, for `explain`. Each check returns *hops* (reported
-// results) with the verdict `fails` or `unknown`, and nothing if the client is admitted.
+// Checks a Gateway's source ranges and authentication settings, for `explain`. Each check returns hops with the verdict
+// `fails` or `unknown`, and nothing if the client is admitted.
 //
 // A Gateway's *parameters* are the ConfigMap in its `spec.infrastructure.parametersRef`. Only a Gateway that is served
 // by ingress-ts, Kubewire's controller, has an `nginxModel`.

@@ -1,6 +1,6 @@
 // The checks that `explain` makes on a Gateway's listeners, route attachment and vendor policies. Each check returns
-// *hops* (reported results) with the verdict `fails` or `unknown`, and nothing if it passes. The `'route'` argument of
-// a hop names the stage of the connection to which the hop belongs.
+// hops with the verdict `fails` or `unknown`, and nothing if it passes. The `'route'` argument of a hop names the stage
+// of the connection to which the hop belongs.
 //
 // ingress-ts is Kubewire's controller. Only its Gateways are simulated, so only they have an `nginxModel`.
 

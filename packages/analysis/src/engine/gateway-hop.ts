@@ -3,7 +3,7 @@
 // the Gateway API specification.
 //
 // A port's `trafficKind` is `requests` for HTTP and HTTPS, `streams` for TLS, TCP and UDP, and undefined if nothing
-// listens. A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`.
+// listens.
 
 import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {

@@ -1,5 +1,5 @@
 // Checks the conditions that a controller has written to the `status` of a Gateway or route, for `explain`. Each check
-// returns a *hop* (a reported result) if a condition shows a problem, and nothing otherwise.
+// returns a hop if a condition shows a problem, and nothing otherwise.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Condition, GatewayRoute, GatewaySnapshot, ResolvedListener } from '@kubewire/kube-model/gateway'

@@ -1,7 +1,6 @@
-// The main loop of `explain`, which simulates a connection through the cluster to show whether and why it works.
-// A *step* is a function that simulates one part of the path, such as DNS or kube-proxy. A *hop* is a result that is
-// reported to the user, with a verdict such as `fails`. Each step returns a `StepPlan`: the hops that it produced, and
-// the steps to run next. See docs/adding-a-hop.md.
+// The main loop of `explain`, which simulates a connection through the cluster to show whether and why it works. A
+// *step* is a function that simulates one part of the path, such as DNS or kube-proxy. Each step returns a `StepPlan`:
+// the hops that it produced, and the steps to run next. See docs/adding-a-hop.md.
 
 import { backendHop } from './backend-hop.ts'
 import { runAddressStep } from './destination.ts'

@@ -1,5 +1,4 @@
-// Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `kubewire explain`. A *hop* is one
-// reported result on the path of a connection, with a verdict such as `fails` or `unknown`.
+// Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `kubewire explain`.
 //
 // `parent` is the Gateway with its routes. If this project's controller, ingress-ts, serves the Gateway,
 // `parent.nginxModel` describes the nginx configuration, and the request is simulated against it. For other controllers

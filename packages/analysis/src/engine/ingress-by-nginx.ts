@@ -2,8 +2,7 @@
 // covers ingress-nginx and ingress-ts, Kubewire's reimplementation of it. For other controllers, see
 // ingress-by-spec.ts.
 //
-// A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`. A
-// controller's `translation` is the result of converting its Ingresses: the `Model` of its nginx configuration
+// A controller's `translation` is the result of converting its Ingresses: the `Model` of its nginx configuration
 // (`value`) and the `problems` found.
 
 import { type Explanation, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'

@@ -18,8 +18,8 @@ import type { RouteResult } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Follows the request to the backend of the matching rule. The returned plan has the *hops*, the steps that `explain`
- * prints. Implementation-specific paths, and annotations that may affect routing or access, yield `unknown` hops.
+ * Follows the request to the backend of the matching rule. Implementation-specific paths, and annotations that may
+ * affect routing or access, yield `unknown` hops.
  *
  * @param closestIngress - the Ingress whose host matches the request best. It is reported if no path matches.
  */

@@ -1,5 +1,4 @@
-// Checks that some controller serves an Ingress, judging by its class and status, for `explain` (ingress-hop.ts). A
-// *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`.
+// Checks that some controller serves an Ingress, judging by its class and status, for `explain` (ingress-hop.ts).
 //
 // The class name `''` stands for an Ingress without a class. `mainController` is the ingress-nginx or ingress-ts
 // controller that the options or the input describe.

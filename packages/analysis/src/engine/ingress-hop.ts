@@ -1,6 +1,6 @@
 // Finds the Ingress classes that serve a host, for `explain`, and checks that each has a controller. Classes of
 // ingress-nginx and ingress-ts (its reimplementation in Kubewire) are simulated; all others are evaluated by the
-// Ingress specification. A *hop* is one reported step of the connection.
+// Ingress specification.
 
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'

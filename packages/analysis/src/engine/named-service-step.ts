@@ -1,7 +1,5 @@
 // The step of `explain` for a destination that names a Service, such as `svc/shop/web:80`. It finds the Service and
 // port, and chooses the address that the client (`from`) would use.
-//
-// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 
 import { keyOf, parseIp, type Service } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'

@@ -1,6 +1,6 @@
 // Reports what stops a request in nginx before it is proxied to an Ingress backend: source ranges, authentication,
-// invalid configuration, or a response from nginx itself. The results are hops (steps of the connection) for `explain`.
-// They belong to the stage `route`, at which the controller handles the request.
+// invalid configuration, or a response from nginx itself. The results are hops for `explain`. They belong to the stage
+// `route`, at which the controller handles the request.
 
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'

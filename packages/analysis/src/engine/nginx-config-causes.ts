@@ -1,6 +1,5 @@
 // Attributes a request that nginx denies to its cause in the configuration, for `explain`: the annotation or ConfigMap
-// key of an access control, or an invalid field. A *hop* is one reported result on the path of a connection, with a
-// verdict such as `fails` or `unknown`.
+// key of an access control, or an invalid field.
 
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'

@@ -1,5 +1,5 @@
 // The three reasons why a request matches no Ingress rule in the simulated nginx: a rejected Ingress, a host of another
-// namespace, or no matching path. ingress-by-nginx.ts reports one of them as a *hop*, a result of `explain`.
+// namespace, or no matching path. ingress-by-nginx.ts reports one of them as a hop.
 //
 // A controller's `translation` is the result of converting its Ingresses: the `Model` of its nginx configuration
 // (`value`), the `problems` found, and which Ingresses were `accepted` or `refused`.

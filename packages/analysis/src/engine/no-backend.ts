@@ -13,9 +13,8 @@ import { failingHop, type Hop, unknownHop } from './hop.ts'
 import { describeUnreadyPod } from './pod-state.ts'
 
 /**
- * Returns a failing hop (one step of the connection, with its verdict) that names the cause. The verdict is `unknown`
- * instead if the cause depends on Pods or EndpointSlices that the input may lack. The input is either manifest files or
- * a live cluster (`isCluster`).
+ * Returns a failing hop that names the cause. The verdict is `unknown` instead if the cause depends on Pods or
+ * EndpointSlices that the input may lack. The input is either manifest files or a live cluster (`isCluster`).
  */
 export function explainNoReadyEndpoint(context: ExplainContext, service: Service, port?: ServicePort): Hop {
   const object = refOf(service, 'Service')

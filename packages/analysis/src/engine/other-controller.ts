@@ -37,7 +37,7 @@ export function explainOtherController(
     ({ hasOtherController, trafficKind }) => !hasOtherController && trafficKind !== 'streams',
   )
   if (entryPoints.length === 0 || isInModel) return undefined
-  // Trace the request from a controller Pod through the routes of each best-ranked entry point. A hop is one step.
+  // Trace the request from a controller Pod through the routes of each best-ranked entry point.
   const hops = runPlan(context, [
     throughBestEntryPoints(entryPoints, (entryPoint) => nextRouteStep(entryPoint, entryPoint.pods[0], webRequest)),
   ])

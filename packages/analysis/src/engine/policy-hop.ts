@@ -1,6 +1,5 @@
-// The NetworkPolicy step of `explain`. It returns *hops*, the reported steps of a connection, each of which passes,
-// fails or is unknown. If a connection is denied, the policy that comes closest to allowing it is reported as the
-// cause.
+// The NetworkPolicy step of `explain`. It returns hops, each of which passes, fails or is unknown. If a connection is
+// denied, the policy that comes closest to allowing it is reported as the cause.
 
 import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
 import type { Direction, Flow, PolicyMatch } from '../policy/network-policy.ts'

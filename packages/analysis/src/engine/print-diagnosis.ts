@@ -7,8 +7,7 @@ import { type Cause, type Diagnosis, furtherFailures } from './hop.ts'
 const verdictMarks = { reaches: 'ok', fails: 'FAILS', partly: 'PARTLY', unknown: '?' } as const
 
 /**
- * Prints the result of `explain` as the command line does. `isVerbose` adds the details of each hop (step of the
- * connection).
+ * Prints the result of `explain` as the command line does. `isVerbose` adds the details of each hop.
  */
 export function printDiagnosis(
   { verdict, summary, cause, fix, hops, notes, assumptions = [] }: Diagnosis,

@@ -1,8 +1,6 @@
 // `kubewire explain` follows a connection step by step. If a Service's endpoints are an ingress controller or a
 // Gateway, this file continues through its routing rules, instead of stopping at the controller's Pods.
 //
-// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
-//
 // An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `hostMatchRank` says how closely it
 // matches the host (0 is best). Its `trafficKind` says whether the port serves HTTP `requests` or TLS, TCP or UDP
 // `streams`, and is `undefined` if the port has no listener.

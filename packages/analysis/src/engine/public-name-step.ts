@@ -1,9 +1,8 @@
 // The step of `explain` for a name that the cluster DNS does not answer. It finds the Ingress class, Gateway or Service
 // that publishes the name.
 //
-// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next. An
-// *entry point* is an Ingress class or Gateway that could take the request. Its `hostMatchRank` is, from best to worst:
-// `exactHostRank`, that of a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
+// An *entry point* is an Ingress class or Gateway that could take the request. Its `hostMatchRank` is, from best to
+// worst: `exactHostRank`, that of a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
 
 import { vendorRoutesIn } from '../input/vendor-objects.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'

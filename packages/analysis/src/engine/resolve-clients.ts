@@ -27,7 +27,7 @@ const fullKinds = [...Object.values(kindsByShortName), 'Job', 'Rollout', 'Deploy
 /**
  * Resolves `from` to clients. For a workload, returns one Pod for each combination of node and labels, at most
  * `maxClients`. Without `from`, the client is an unspecified address outside the cluster. If the Pods may exist outside
- * the input, it returns a hop (a reported step of the connection) with the verdict `unknown` instead.
+ * the input, it returns a hop with the verdict `unknown` instead.
  *
  * @throws ArgumentError if the name is malformed, ambiguous or not in the input
  */

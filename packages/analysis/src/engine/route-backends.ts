@@ -1,6 +1,4 @@
 // Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
-//
-// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'

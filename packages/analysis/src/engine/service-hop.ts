@@ -1,6 +1,5 @@
 // The Service step of `explain`. It checks the port and the load balancer, simulates kube-proxy's rules, and continues
-// to each endpoint. A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the
-// steps to run next.
+// to each endpoint.
 //
 // `call` is the connection to the Service. Its `via` says how the client addresses the Service: by `clusterIP`,
 // `loadBalancer` or `nodePort`, or by connecting directly to its `endpoints`, as an ingress controller does.

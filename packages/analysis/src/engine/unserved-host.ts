@@ -1,6 +1,5 @@
 // Diagnoses a host that no Ingress or route in the input serves, for `explain`. The host may have a typo, or be served
-// by something that is not evaluated, such as the routing API of another product. A *hop* is one reported result on the
-// path of a connection, with a verdict such as `fails` or `unknown`.
+// by something that is not evaluated, such as the routing API of another product.
 
 import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { completenessAdvice } from '../input/completeness.ts'

@@ -1,7 +1,6 @@
 // The two steps of `explain` that take a connection to an ingress controller or Gateway, and route it there.
 //
-// An *entry point* is an Ingress class or Gateway that could take the request. A step returns a `StepPlan`: its results
-// (*hops*, each with a verdict such as `fails`), and the steps to run next.
+// An *entry point* is an Ingress class or Gateway that could take the request.
 
 import { printRef, type Service } from '@kubewire/kube-model'
 import type { FlowEnd } from '../policy/network-policy.ts'

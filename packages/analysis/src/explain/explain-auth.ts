@@ -1,5 +1,5 @@
-// Determines whether a URL requires authentication, by simulating a request without credentials. The simulation returns
-// hops: the steps of the connection, each with a `stage` and a `verdict`. The stage `route` is the ingress controller.
+// Determines whether a URL requires authentication, by simulating a request without credentials. The stage `route` is
+// the ingress controller.
 
 import { printRef } from '@kubewire/kube-model'
 import { followInEachCreationOrder } from '../engine/creation-orders.ts'

@@ -16,8 +16,7 @@ export function resolvePeers(context: ExplainContext, name: string): readonly Fl
   // Lift its limit on the number of Pods, because any of them may have an open path.
   const maxPods = Number.POSITIVE_INFINITY
   const peers = resolveClients(context, { from: name, to: '' }, maxPods)
-  // If `resolveClients` cannot find the Pods, it returns a hop (a reported step of the connection), recognized by
-  // `stage`.
+  // If `resolveClients` cannot find the Pods, it returns a hop, recognized by `stage`.
   if ('stage' in peers) throw new ArgumentError(peers.what)
   return peers
 }

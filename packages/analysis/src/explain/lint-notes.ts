@@ -1,5 +1,5 @@
 // Runs some lint rules on the Ingresses and Services of a connection, so that `explain` can mention misconfigurations
-// that none of its hops (the checks along the connection's path) detects.
+// that none of its hops detects.
 import { printRef, refOf, snapshotOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import type { Hop } from '../engine/hop.ts'

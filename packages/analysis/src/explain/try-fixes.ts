@@ -19,8 +19,8 @@ import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 
 /**
- * Sets the `fix` of each hop (one step of the connection) to the first of its `candidateFixes` that passes
- * verification. If none does, uses the first candidate, prefixed with the reason why it failed.
+ * Sets the `fix` of each hop to the first of its `candidateFixes` that passes verification. If none does, uses the
+ * first candidate, prefixed with the reason why it failed.
  */
 export async function withVerifiedFixes(
   context: ExplainContext,

@@ -16,8 +16,8 @@ export interface BackendReply {
 }
 
 /**
- * Returns a failing hop (one step of the explained connection) if one of the limits explains the controller's reply,
- * and undefined otherwise. `route` is the object whose annotation should change.
+ * Returns a failing hop if one of the limits explains the controller's reply, and undefined otherwise. `route` is the
+ * object whose annotation should change.
  */
 export function diagnoseResponseLimits(
   controllerName: string,

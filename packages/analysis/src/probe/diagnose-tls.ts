@@ -9,10 +9,9 @@ import { hostNameOf } from './commands.ts'
 import type { ProbeExchange } from './observe.ts'
 
 /**
- * Returns a hop (a reported step of the connection) for the first certificate that the client rejected, or undefined if
- * it accepted them all. In an exchange, `check` is the request that was sent, and `reply.certificateProblem` is the
- * reason why the client rejected the certificate. `route` is the Ingress or Gateway API route that serves the request,
- * if any.
+ * Returns a hop for the first certificate that the client rejected, or undefined if it accepted them all. In an
+ * exchange, `check` is the request that was sent, and `reply.certificateProblem` is the reason why the client rejected
+ * the certificate. `route` is the Ingress or Gateway API route that serves the request, if any.
  */
 export function diagnoseCertificate(
   context: ExplainContext,

@@ -79,9 +79,8 @@ export function findFailingReadinessProbe(pod: KnownPod, ip: Ip): ReadinessProbe
 }
 
 /**
- * Explains why the readiness probe fails, as a hop (one step of the diagnosis). Returns undefined if the observations
- * do not show it. `sockets` are the Pod's listening sockets, if known. `reply` is the result of repeating the probe's
- * request through a port-forward.
+ * Explains why the readiness probe fails, as a hop. Returns undefined if the observations do not show it. `sockets` are
+ * the Pod's listening sockets, if known. `reply` is the result of repeating the probe's request through a port-forward.
  */
 export function diagnoseReadiness(
   pod: KnownPod,

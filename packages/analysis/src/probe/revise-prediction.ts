@@ -1,8 +1,8 @@
 // Reconciles the hops that `explain` predicted offline with those that `--probe` observed. Called from
 // diagnose-probe.ts.
 //
-// A hop is one step of the connection. It has a stage, such as `dns`, `egress` or `backend`, a description (`what`),
-// and a verdict: `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
+// A hop has a stage, such as `dns`, `egress` or `backend`, a description (`what`), and a verdict: `reaches`, `fails`,
+// `partly` (only some connections fail) or `unknown`.
 
 import { printRef } from '@kubewire/kube-model'
 import { type Hop, type HopWithCandidateFixes, passingHop, verdictOf } from '../engine/hop.ts'

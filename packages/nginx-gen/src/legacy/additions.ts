@@ -56,8 +56,8 @@ export function planAddition(running: StateWithProblems, added: StateWithProblem
   // `NGX_CANARY` reports a canary Ingress that is not attached to a main Ingress. It might belong to a new Ingress.
   if (running.problems.some(({ code }) => code === 'NGX_CANARY')) return undefined
   if (added.problems.some(({ object }) => object.kind === 'Ingress')) return undefined
-  // The running nginx.conf must already have every settings class (shared named location) that the new routes use.
-  // `rendered` lists the classes that it has.
+  // The running nginx.conf must already have every settings class that the new routes use. `rendered` lists the classes
+  // that it has.
   if (added.classes.some((name) => !running.rendered.includes(name))) return undefined
   // This fast path does not handle www redirects, stream snippets or ExternalName Services.
   if (model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length > 0) return undefined

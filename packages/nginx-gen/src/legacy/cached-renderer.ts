@@ -2,7 +2,7 @@
 // and the data for nginx's shared memory. Used by the deprecated `createStateRenderer` in render-state.ts.
 //
 // With dynamic routing, hosts and paths are entries of a Lua routing table instead of server blocks. nginx.conf then
-// has one named location, a *settings class*, for each distinct set of location settings.
+// has one settings class for each distinct set of location settings.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { defaultCertificateFile, type StateRendererOptions } from '../control/quarantine/state-options.ts'

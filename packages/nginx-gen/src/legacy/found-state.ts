@@ -7,8 +7,7 @@ import type { NginxState } from '../generate/shared-memory/changes.ts'
 /**
  * Returns the state that a running nginx will have once the data of `wanted` is pushed to it. It is a copy of `wanted`
  * with three fields taken from the running nginx.conf: `text`, `frame` (which identifies the text without its settings
- * classes) and `rendered` (its settings classes). A settings class is a named location that routes with equal settings
- * share.
+ * classes) and `rendered` (its settings classes).
  *
  * @param text - the nginx.conf that the running workers have loaded
  *

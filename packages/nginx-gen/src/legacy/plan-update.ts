@@ -1,8 +1,8 @@
 // Compares two complete states of nginx, and decides whether the change needs nothing, a push of shared memory data, or
 // a reload. Deprecated, and kept for library users; ingress-ts uses its incremental pipeline instead.
 //
-// Lua serves most hosts from a routing table in shared memory. Routes with equal settings share one named location in
-// nginx.conf, called a *settings class*, so a route needs a reload if the running nginx lacks its class.
+// Lua serves most hosts from a routing table in shared memory. A route needs a reload if the running nginx lacks its
+// settings class.
 //
 // Besides `data`, the contents of shared memory, these fields of a state (`NginxState`) are compared:
 //

@@ -3,8 +3,8 @@
 // their own, then Ingresses that conflict with others, and confirms each result with nginx. Deprecated, and kept for
 // library users.
 //
-// A *state* is a complete rendering: nginx.conf, its files and the data for shared memory. A *settings class* is a
-// named location that routes share. A state may keep unused ones from earlier states.
+// A *state* is a complete rendering: nginx.conf, its files and the data for shared memory. A state may keep unused ones
+// from earlier states.
 
 import { type ClusterSnapshot, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'

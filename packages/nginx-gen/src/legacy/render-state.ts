@@ -6,7 +6,7 @@
 // chooses between that version and omitting the Ingress.
 //
 // With dynamic routing, hosts and paths are entries of a Lua routing table instead of server blocks. nginx.conf then
-// has one named location, a *settings class*, for each distinct set of location settings. Adding one needs a reload.
+// has one settings class for each distinct set of location settings. Adding one needs a reload.
 
 import {
   type ClusterSnapshot,

@@ -2,8 +2,8 @@
 // routes of the affected hostnames, because an entry of the routing table depends only on the routes of one hostname.
 // The cost therefore hardly depends on the size of the cluster.
 //
-// The routing table is the data in nginx's shared memory from which Lua routes requests, so it changes without a
-// reload. A caller renders `snapshotOfHostnames`, passes the result to `planRouteChange`, and pushes what that returns.
+// The routing table changes without a reload. A caller renders `snapshotOfHostnames`, passes the result to
+// `planRouteChange`, and pushes what that returns.
 //
 // Three kinds of key in the table matter here:
 //
@@ -89,8 +89,8 @@ export function planRouteChange(
   // Nor does it apply if the main ConfigMap has changed, or a backend is an ExternalName Service.
   if (!deepEqual(running.settingTexts, partial.settingTexts) || externalNames(model).length > 0) return undefined
   const entryKeys = listEntryKeys(model.gateway, hostnames)
-  // A reload is needed if an entry uses a settings class (shared named location) that nginx.conf lacks. `rendered`
-  // lists the classes that it has.
+  // A reload is needed if an entry uses a settings class that nginx.conf lacks. `rendered` lists the classes that it
+  // has.
   const neededClasses = entryKeys.flatMap((key) => settingsClassNamesIn(data.routes[key] ?? ''))
   if (neededClasses.some((name) => !running.rendered.includes(name))) return undefined
   // The backends of Service ports that nginx does not have yet.

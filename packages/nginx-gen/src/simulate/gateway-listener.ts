@@ -3,8 +3,7 @@
 // A Gateway either has its own address, or uses the "shared address" on which the controller serves Ingresses, and
 // competes with them for requests. A port on the shared address has no `localPort`.
 //
-// A "solver" is an Ingress or route that answers ACME HTTP-01 challenges. The routing table is the data in which
-// nginx's Lua router looks up a request.
+// A "solver" is an Ingress or route that answers ACME HTTP-01 challenges.
 
 import { objectKey } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener } from '@kubewire/kube-model/gateway'

@@ -147,7 +147,7 @@ function runRouter(lookup: RouteLookup, state: RequestState): LuaEffect {
   // `$route_data` refers to another table entry, with settings of the route such as its source ranges.
   if (!applyRouteData(match.set['route_data'], lookup, state))
     return { kind: 'answer', status: 503, what: 'the table lacks the data of the route' }
-  // `match.class` is the route's settings class: the named location that all routes with the same settings share.
+  // `match.class` is the route's settings class.
   return { kind: 'enter', location: match.class, what: `the route of ${match.set['route_host']} enters ${match.class}` }
 }
 

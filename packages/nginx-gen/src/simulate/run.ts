@@ -295,8 +295,7 @@ function runContentHandler({ state, steps, levels }: SimulationRun, location: So
 }
 
 /**
- * Returns the machine-readable tag of a Lua step. `enters-class` is the jump to a settings class: a named location that
- * paths with equal settings share.
+ * Returns the machine-readable tag of a Lua step. `enters-class` is the jump to a settings class.
  */
 function traceTagOf(effect: LuaEffect): TraceStep['fact'] {
   if (effect.kind === 'enter') return 'enters-class'

@@ -1,8 +1,8 @@
 // Helpers with which the tests of control/ inspect a simulated cluster, its pipeline and its nginx. Not exported from
 // the package.
 //
-// The pipeline computes nginx.conf and the data in nginx's shared memory from the cluster's objects. nginx.conf has
-// a base configuration and settings classes: named locations that routes with equal settings share.
+// The pipeline computes nginx.conf and the data in nginx's shared memory from the cluster's objects. nginx.conf has a
+// base configuration and settings classes.
 
 import { type Problem, printProblem } from '@kubewire/kube-model'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'

@@ -3,8 +3,8 @@
 // package.
 //
 // The synchronizer brings nginx up to date in two ways. It pushes data (backends, certificates and the routing table,
-// `routes`) to the workers' shared memory. For a new nginx.conf, it runs `nginx -t` and then reloads. Each route names
-// a "settings class", a named location that the running nginx.conf must contain.
+// `routes`) to the workers' shared memory. For a new nginx.conf, it runs `nginx -t` and then reloads. The running
+// nginx.conf must contain the settings class of each route.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { PipelineChange } from '../control/graph/inputs.ts'

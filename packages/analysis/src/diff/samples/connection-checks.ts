@@ -141,8 +141,8 @@ function endpointPlans(context: ExplainContext, ref: ObjectRef, port: number, pr
 }
 
 /**
- * Returns a check for each workload that exists on both sides. Its `follow` returns a hop (a step of the connection)
- * only if the workload does not use the cluster DNS.
+ * Returns a check for each workload that exists on both sides. Its `follow` returns a hop only if the workload does not
+ * use the cluster DNS.
  */
 function dnsChecks([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
   return [...workloadIndexOf(after).podsByWorkload].flatMap(([subject, newPod]) => {

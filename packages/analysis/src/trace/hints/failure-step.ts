@@ -1,5 +1,5 @@
 // Lets `dns explain`, `proxy explain` and `ingress explain` reuse the diagnoses of the full `explain` engine. They run
-// part of that engine, and print the cause of its failing hop (step of the connection).
+// part of that engine, and print the cause of its failing hop.
 
 import type { Explanation } from '@kubewire/kube-model'
 import type { Hop } from '../../engine/hop.ts'

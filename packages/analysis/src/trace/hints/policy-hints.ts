@@ -40,7 +40,7 @@ export function networkPolicyHints(
     }
     // The connection to the Service, if the client sent the packet to a Service's address.
     const call = service && { ...flow, service, port: sentPacket.destinationPort ?? 0, via: 'clusterIP' as const }
-    // Simulate the connection to the endpoint, and keep only the steps (hops) that check egress and ingress policies.
+    // Simulate the connection to the endpoint, and keep only the hops that check egress and ingress policies.
     return runPlan(context, planEndpointArrival(flow, call)).filter(
       ({ stage }) => stage === 'egress' || stage === 'ingress',
     )

@@ -1,7 +1,6 @@
 // Builds the list of paths that must answer 503. A new access check on a path, such as basic auth, may need an nginx
 // reload. While reloads are failing, the path would stay unprotected, so it is denied instead. The list is one entry of
-// the routing table, which is the data in nginx's shared memory by which Lua routes requests. sync/access-guard.ts
-// pushes the entry, and lua/kubewire/denied_paths.lua reads it.
+// the routing table. sync/access-guard.ts pushes the entry, and lua/kubewire/denied_paths.lua reads it.
 //
 // The entry lists every path that an affected host has in the wanted configuration (the one that the reload would
 // load), not only the denied paths. A request is then denied only if the path that it would match after the reload is

@@ -3,8 +3,7 @@
 // its keys, and later stages read the results. For example, `backends` runs once for each Service port in use. When a
 // Pod becomes ready, it runs again only for the Service ports of that Pod.
 //
-// Below, a *route* is a Gateway API route, such as an HTTPRoute. The *routing table* is data in nginx's shared memory,
-// from which Lua serves hosts that have no server block in nginx.conf. It can change without a reload.
+// Below, a *route* is a Gateway API route, such as an HTTPRoute. The routing table can change without a reload.
 
 /** The names of the stages. Each comment says what one run of that stage computes. */
 export const stageOrder = [

@@ -3,8 +3,8 @@
 // base-config-stages.ts.
 //
 // There are three models: of nginx.conf, of the separate nginx for TCP and UDP ports (*streams*), and of the whole
-// cluster. Most hosts and routes are not in nginx.conf, but in the *routing table*, which Lua reads from shared memory.
-// An `extension` is the user's `--extension` module, whose `transform` may edit the tree of nginx.conf.
+// cluster. Most hosts and routes are not in nginx.conf, but in the routing table. An `extension` is the user's
+// `--extension` module, whose `transform` may edit the tree of nginx.conf.
 
 import { compareText } from '@kubewire/kube-model'
 import type { GatewayModel } from '../../read/model/gateway.ts'

@@ -1,13 +1,13 @@
 // The last stages of the controller's pipeline. A stage is a computation that reruns when a table entry that it read
 // changes (see ../graph/graph.ts). A table with a single value stores it under the key ''.
 //
-// These stages render the *base configuration*: nginx.conf without its settings classes. A settings class is a named
-// location that all paths with equal settings share. A change to the base configuration needs a reload.
+// These stages render the *base configuration*: nginx.conf without its settings classes. A change to the base
+// configuration needs a reload.
 //
-// Most hosts and routes are not in nginx.conf. They are in the *routing table*, which Lua reads from shared memory.
-// The setting `configForm` says what is moved from nginx.conf into Lua: nothing (`without-lua`), endpoints and
-// certificates, or also the routing table. A `Model` is the translated cluster that is rendered: its servers, backends
-// and Gateways. An `extension` is the user's `--extension` module, whose `transform` may edit the tree of nginx.conf.
+// Most hosts and routes are not in nginx.conf. They are in the routing table. The setting `configForm` says what is
+// moved from nginx.conf into Lua: nothing (`without-lua`), endpoints and certificates, or also the routing table. A
+// `Model` is the translated cluster that is rendered: its servers, backends and Gateways. An `extension` is the user's
+// `--extension` module, whose `transform` may edit the tree of nginx.conf.
 
 import { recordsPassthroughSessions } from '../../generate/nginx-conf/passthrough-sessions.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'

@@ -27,7 +27,7 @@ import type { PipelineSettings, StageContext } from './stage-parts.ts'
 
 /**
  * The rendered matches of one route in an entry of the routing table, with the route's precedence. `classes` are its
- * settings classes: the named nginx locations that routes with equal settings share.
+ * settings classes.
  */
 interface EntryRoute extends RouteMatches {
   readonly rank: RouteRank

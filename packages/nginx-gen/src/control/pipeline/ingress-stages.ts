@@ -6,9 +6,8 @@
 // table with only one value uses the key `''`.
 //
 // Ingresses that can affect each other, for example because they share a host, form a *group*. Each group is translated
-// alone. Most hosts then become entries of the *routing table*, which nginx's Lua router reads from shared memory, so
-// they can change without a reload. A group that needs a server block, for example for a `server-snippet`, goes into
-// the *base configuration* (nginx.conf) instead.
+// alone. Most hosts then become entries of the routing table. A group that needs a server block, for example for a
+// `server-snippet`, goes into the *base configuration* (nginx.conf) instead.
 
 import { compareText, deepEqual } from '@kubewire/kube-model'
 import { createNeedsListing, namesOfHosts, serverBlockPatterns } from '../../generate/routing/listed-names.ts'

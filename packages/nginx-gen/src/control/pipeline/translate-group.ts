@@ -1,8 +1,8 @@
 // Translates one *group*, a set of Ingresses that can affect each other, into nginx servers and backends. The results
 // are published in the pipeline's tables (`outputs`). ingress-stages.ts calls this for each group that has changed.
 //
-// Most groups become entries of the *routing table*, which nginx's Lua router reads from shared memory. A group that
-// needs a server block or a stream block goes into the *base configuration* (nginx.conf) instead.
+// Most groups become entries of the routing table. A group that needs a server block or a stream block goes into the
+// *base configuration* (nginx.conf) instead.
 
 import { objectKey, type Problem } from '@kubewire/kube-model'
 import { indexIngressHosts } from '../../generate/routing/ingress-hosts.ts'

@@ -2,8 +2,7 @@
 // re-authorized after a change, so that those which it would deny can be closed. ../pipeline/session-rules.ts
 // implements it.
 //
-// The *routing table* is the key-value data in nginx's shared memory in which Lua looks up the route of a request. A
-// *route* is a Gateway API route, such as an HTTPRoute. A *server* is the configuration of one Ingress host.
+// A *route* is a Gateway API route, such as an HTTPRoute. A *server* is the configuration of one Ingress host.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRule } from '@kubewire/kube-model/gateway'

@@ -21,8 +21,8 @@ const graceMs = 3000
 const unknownList: unique symbol = Symbol('unknown list')
 
 /**
- * Maintains the list of denied paths in the routing table (shared memory) of the running configuration. A reload starts
- * with a new table, which has no such list.
+ * Maintains the list of denied paths in the routing table of the running configuration. A reload starts with a new
+ * table, which has no such list.
  */
 export class AccessGuard {
   /** Translates cluster objects into nginx's configuration, and tracks which changes nginx has not applied yet. */

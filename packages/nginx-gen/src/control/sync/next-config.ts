@@ -14,8 +14,8 @@ import { type AccessUpdate, uncommittedAccessChanges } from './applied-access.ts
 import { allDynamicData } from './pending.ts'
 
 /**
- * What an nginx.conf was rendered from: its settings classes (the named locations that routes share), and its base
- * configuration, which is the rest of the file.
+ * What an nginx.conf was rendered from: its settings classes, and its base configuration, which is the rest of the
+ * file.
  */
 export interface RenderedConfig {
   readonly baseConfig: WantedBaseConfig

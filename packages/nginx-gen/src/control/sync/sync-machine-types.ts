@@ -2,8 +2,7 @@
 // a *push* of data to shared memory, or by `nginx -t` and a reload. A *sync* is one pass from rendering the
 // configuration to serving it. A *side push* is a push that runs alongside a slow phase, such as a reload.
 //
-// A *settings class* is a named location that paths with equal settings share. The *base configuration* is nginx.conf
-// without its settings classes.
+// The *base configuration* is nginx.conf without its settings classes.
 
 /**
  * What the machine is doing. The less obvious phases are:

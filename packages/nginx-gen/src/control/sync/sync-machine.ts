@@ -3,7 +3,7 @@
 // commands, and reports their results as events. A *sync* is one pass from rendering the configuration to serving it.
 //
 // A push is enough if nginx already has the wanted *base configuration* (nginx.conf without its settings classes) and
-// every wanted *settings class* (a named location that paths with equal settings share).
+// every wanted settings class.
 //
 // - Without a reload: idle → rendering → adopting → checking-regexes → pushing → idle. Unneeded phases are skipped.
 // - With a reload: rendering → checking-regexes → pushing-early → testing → reloading → pushing → idle.

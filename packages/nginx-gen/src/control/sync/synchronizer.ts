@@ -8,8 +8,8 @@
 //    and *quarantines* them, which leaves them out of the configuration.
 // 4. Changes that need no reload do not wait for step 3: `push-early` sends them before it, and `side-push` during it.
 //
-// A *settings class* is a named location that paths with equal settings share. The *base configuration* is nginx.conf
-// without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
+// The *base configuration* is nginx.conf without its settings classes. To `commit` a pipeline output is to record that
+// its changes are handled.
 //
 // The *access checks* of a path are its source ranges, authentication and the like. `commitAccessChanges` records which
 // of them nginx applies, so that `#accessGuard` knows which are still waiting for a reload.

@@ -1,6 +1,5 @@
 // Renders the base configuration for dynamic routing, in which hosts and paths are kept in a routing table in shared
-// memory. Routes with equal settings share a named location, called a *settings class*. The *base configuration* is all
-// of nginx.conf except those locations, and any change of it needs a reload.
+// memory. The *base configuration* is all of nginx.conf except those locations, and any change of it needs a reload.
 //
 // Most hosts are *routed*: they have no server block, and a Lua *router* looks them up in the routing table. The router
 // normally runs in nginx's default server. But a block with a name such as `*.example.org` would take the requests for

@@ -1,9 +1,8 @@
 // Renders the `server` blocks of Gateways that have their own Service, for gateway-http.ts. Such a Gateway listens on
 // local ports of its own. Ports with the same client validation and proxy settings share one server.
 //
-// In each server, a Lua router looks up the route of a request and jumps to its settings class: a named location that
-// all routes with equal directives share. A server's `head` is the directives before its locations, and its `router` is
-// those that call the Lua router.
+// In each server, a Lua router looks up the route of a request and jumps to its settings class. A server's `head` is
+// the directives before its locations, and its `router` is those that call the Lua router.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, lua } from '../../language/syntax/node.ts'

@@ -1,5 +1,5 @@
-// Prints and parses the JSON in which the routing table (data in nginx's shared memory, read by Lua) stores the Gateway
-// API rules of one hostname. The controller prints it, and gateway-match.ts parses it.
+// Prints and parses the JSON in which the routing table stores the Gateway API rules of one hostname. The controller
+// prints it, and gateway-match.ts parses it.
 //
 // A rule for the path prefix `/cart` is stored like this, with some fields omitted:
 //

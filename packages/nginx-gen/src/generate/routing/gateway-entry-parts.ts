@@ -3,7 +3,7 @@
 // controller's pipeline.
 //
 // An entry's key ends with the route hostname, as in `Rhttps *.example.org shop.example.org`. Its `classes` are
-// settings classes: named locations in nginx.conf, each shared by all routes with equal settings.
+// settings classes.
 
 import { compareMatches } from '@kubewire/kube-model/gateway'
 import { printRulesEntry } from './gateway-entry-json.ts'

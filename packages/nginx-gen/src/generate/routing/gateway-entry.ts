@@ -1,6 +1,5 @@
-// The types of the entries with which Gateway API rules are stored in the routing table: the JSON in nginx's shared
-// memory that Lua reads for each request. lua/kubewire/gateway_match.lua reads them in nginx, and gateway-match.ts in
-// the simulator.
+// The types of the entries with which Gateway API rules are stored in the routing table. lua/kubewire/gateway_match.lua
+// reads them in nginx, and gateway-match.ts in the simulator.
 //
 // Each route hostname of a listener has one `RulesEntry`, which lists the matches of all its rules. A match has
 // *targets* (the rule's backendRefs), and a target may have an *action* (its filters, timeouts and retries).

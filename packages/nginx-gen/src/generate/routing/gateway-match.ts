@@ -1,6 +1,5 @@
-// Finds the Gateway listener and the route match for a request in a routing table (the routes as data for nginx's Lua
-// code). This is a TypeScript copy of lua/kubewire/gateway_match.lua, used by the simulator and by the controller when
-// it re-authorizes open sessions.
+// Finds the Gateway listener and the route match for a request in a routing table. This is a TypeScript copy of
+// lua/kubewire/gateway_match.lua, used by the simulator and by the controller when it re-authorizes open sessions.
 //
 // A *socket* is where the request arrived: `http` or `https` on the address shared with Ingresses, or a Gateway's own
 // local port. The functions named `…Key` build the table's keys. The `routes` of a `RulesEntry` are the matches of all

@@ -2,8 +2,8 @@
 // These placeholders reserve a hostname, so that a less specific listener or rule does not get its requests. Used by
 // gateway-table.ts and by the controller's pipeline.
 //
-// The routing table is JSON in nginx's shared memory, from which Lua routes requests. A *socket* identifies a port in
-// its keys: `http` or `https` for a port that is shared with Ingresses, or else the port's local number.
+// A *socket* identifies a port in its keys: `http` or `https` for a port that is shared with Ingresses, or else the
+// port's local number.
 
 import { anyHostname, type ResolvedListener, type ResolvedRoute, servedHostnames } from '@kubewire/kube-model/gateway'
 import { listenersIncludingWaiting } from '@kubewire/kube-model/internal/gateway'

@@ -2,8 +2,7 @@
 // gateway-target.ts.
 //
 // A route is rendered into the routing table, which Lua reads from shared memory. Each *target* (backendRef) of a rule
-// needs a *settings class*: a named location that all routes with the same directives share. It may also need *shared
-// entries*: JSON that the table stores once, under a hash of its text.
+// needs a settings class. It may also need *shared entries*: JSON that the table stores once, under a hash of its text.
 
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { GatewayModel, GatewayPolicy } from '../../read/model/gateway.ts'

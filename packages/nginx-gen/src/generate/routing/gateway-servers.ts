@@ -2,9 +2,9 @@
 // base-config.ts. Such a Gateway normally uses the Ingresses' server, and needs servers here only if Ingress hosts have
 // server blocks of their own.
 //
-// In each server, a Lua router looks up the route of a request and jumps to its settings class: a named location that
-// all routes with equal directives share. A server's `head` is the directives before its locations. It is derived from
-// the head of the Ingresses' default server, which `renderRouterParts` returns.
+// In each server, a Lua router looks up the route of a request and jumps to its settings class. A server's `head` is
+// the directives before its locations. It is derived from the head of the Ingresses' default server, which
+// `renderRouterParts` returns.
 
 import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
 import { quoteRegex } from '../../language/encoding/quote-regex.ts'

@@ -1,9 +1,8 @@
-// Renders the settings classes of Gateway API routes, for gateway-rules.ts. A settings class is a named location that
-// all routes with equal settings share; it is unrelated to the GatewayClass resource. A target is one backendRef of a
-// rule.
+// Renders the settings classes of Gateway API routes, for gateway-rules.ts. A settings class is unrelated to the
+// GatewayClass resource. A target is one backendRef of a rule.
 //
-// Lua looks a request up in the routing table, which is in shared memory, and jumps to the class of the chosen target.
-// A new class needs a reload, so whatever Lua can read from the table is kept out of the class.
+// Lua jumps to the class of the chosen target. A new class needs a reload, so whatever Lua can read from the table is
+// kept out of the class.
 //
 // A class is rendered like an Ingress location, from `features`: the target's settings in the form of parsed Ingress
 // annotations, which come from its ExtensionRef filters and its Gateway's policy. The directives for its "transport"

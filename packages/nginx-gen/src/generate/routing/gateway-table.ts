@@ -1,6 +1,5 @@
-// Builds the entries for Gateway listeners and their routes in the routing table: the JSON values in nginx's shared
-// memory from which Lua routes requests (gateway-entry.ts defines the format). It also collects the *settings classes*
-// that the routes use. Each is a named location in nginx.conf, shared by all routes with equal settings.
+// Builds the entries for Gateway listeners and their routes in the routing table (gateway-entry.ts defines the format).
+// It also collects the settings classes that the routes use.
 //
 // A Gateway either has its own ports or shares nginx's HTTP and HTTPS ports with Ingresses. A *socket* identifies a
 // port in the table's keys: `http` or `https` for a shared port, or else the port's local number.

@@ -1,6 +1,5 @@
 // Renders one *target* (backendRef) of a Gateway API rule, for gateway-rules.ts. The result is JSON for the routing
-// table, which Lua reads from shared memory. It names the target's *settings class*: a named location that all routes
-// with the same directives share.
+// table, which Lua reads from shared memory. It names the target's settings class.
 //
 // A target's `features` are the parsed annotations that apply to it, from ExtensionRef filters and the Gateway's
 // `parametersRef`. Its `action` is its filters, as data that Lua applies. The types `Route` and `RouteEntry` are shared

@@ -4,7 +4,7 @@
 //
 // The directives are added to those rendered from `features`: the target's settings in the form of parsed Ingress
 // annotations. `RenderedSettings` has the directives for the location (`body`), and those that it needs in `server` and
-// `http`. Routes with equal directives share one named location, called a *settings class*.
+// `http`.
 
 import { type ConfigNode, type Directive, directive, type LuaBlock, lua } from '../../language/syntax/node.ts'
 import { proxy } from '../../read/annotations/proxy.ts'

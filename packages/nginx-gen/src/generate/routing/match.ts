@@ -13,8 +13,7 @@ import { fillTemplate, type TemplatePart } from './template.ts'
 export type RouteLookup = (host: string) => HostEntry | undefined
 
 /**
- * The router's decision for a request: redirect it, pass it to a settings class (a named location shared by routes with
- * equal settings), or no match.
+ * The router's decision for a request: redirect it, pass it to a settings class, or no match.
  */
 export type RouteMatch =
   | { readonly kind: 'redirect'; readonly status: number; readonly location: string }

@@ -1,5 +1,5 @@
 // Decides whether a host needs its own `server` block in nginx.conf, and gives the reason. Other hosts are *routed*:
-// they share one server block, in which Lua code (the *router*) looks each request up in a *routing table* in shared
+// they share one server block, in which Lua code (the *router*) looks each request up in a routing table in shared
 // memory and jumps to a named location. The table can change without a reload.
 //
 // A host needs a block if it has settings that nginx reads before the request arrives, that nginx supports only per

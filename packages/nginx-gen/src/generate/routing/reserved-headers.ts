@@ -14,8 +14,7 @@ import type { SettingsClass } from './settings-class.ts'
 const headerDirective = /(?:_set_header|more_(?:set|clear)_input_headers)\s+(?:-r\s+)?["']?([\w-]+)/g
 
 /**
- * Returns the request headers that a settings class (a named location shared by routes) sets or clears, including those
- * in auth subrequests and snippets.
+ * Returns the request headers that a settings class sets or clears, including those in auth subrequests and snippets.
  */
 const headerNamesSetBy = memoizeByIdentity(({ location, server }: SettingsClass) => {
   const matches = printConfig([location, ...server]).matchAll(headerDirective)

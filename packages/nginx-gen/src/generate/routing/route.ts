@@ -1,7 +1,7 @@
-// The types of the routing table's entries for Ingress hosts. The routing table is JSON in nginx's shared memory, and
-// takes the place of a `server` block per host. It is read by the Lua router (lua/kubewire/route.lua) and by its
-// TypeScript copy in match.ts. A number that refers to a route is a zero-based index into `routes`. A list of
-// `TemplatePart` is a text with variables, which the router fills in for each request.
+// The types of the routing table's entries for Ingress hosts. The routing table takes the place of a `server` block per
+// host. It is read by the Lua router (lua/kubewire/route.lua) and by its TypeScript copy in match.ts. A number that
+// refers to a route is a zero-based index into `routes`. A list of `TemplatePart` is a text with variables, which the
+// router fills in for each request.
 
 import type { TemplatePart } from './template.ts'
 

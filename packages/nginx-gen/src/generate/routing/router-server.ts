@@ -1,7 +1,6 @@
-// Renders the one `server` block that serves all hosts in the routing table, which is kept in nginx's shared memory.
-// Its `location /` runs the Lua router, which looks the request up in that table and passes it to a settings class: a
-// named location shared by routes with equal settings. Everything outside the settings classes depends only on the
-// ConfigMap and the controller's flags.
+// Renders the one `server` block that serves all hosts in the routing table. Its `location /` runs the Lua router,
+// which looks the request up in that table and passes it to a settings class. Everything outside the settings classes
+// depends only on the ConfigMap and the controller's flags.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'

@@ -1,6 +1,5 @@
 // Builds the routing table, from which the Lua router serves hosts without a `server` block. Also collects the settings
-// classes that the routes use. A settings class is a named location shared by routes with equal settings. Used by
-// base-config.ts and by the controller's pipeline.
+// classes that the routes use. Used by base-config.ts and by the controller's pipeline.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import { chooseConfigForm } from '../../read/flags/form.ts'

@@ -1,8 +1,8 @@
 // Adds locations for ACME HTTP-01 challenges to the server blocks of Ingress hosts, when nginx.conf is rendered. They
 // let a "solver" HTTPRoute, such as cert-manager creates, answer the challenges of a host that an Ingress still serves.
 //
-// Each location runs the Lua router, which jumps to the solver's *settings class*: a named location that routes with
-// equal settings share. A `raw` node is the unparsed text of a user's snippet.
+// Each location runs the Lua router, which jumps to the solver's settings class. A `raw` node is the unparsed text of a
+// user's snippet.
 
 import { compareText } from '@kubewire/kube-model'
 import { block, type ConfigNode, type ConfigTree, directive, literal } from '../../language/syntax/node.ts'

@@ -1,6 +1,5 @@
-// Splits a location in two, so that its route can change without a reload. The route entry goes into the routing table,
-// which is JSON in nginx's shared memory that a Lua router reads. The settings class is a named location in nginx.conf
-// that all routes with equal settings share. Used for both Ingress paths and Gateway API rules.
+// Splits a location in two, so that its route can change without a reload. The route entry goes into the routing table.
+// Used for both Ingress paths and Gateway API rules.
 
 import { escapePath } from '../../language/encoding/escape-path.ts'
 import type { ConfigNode, TextArgument } from '../../language/syntax/node.ts'

@@ -7,8 +7,9 @@ import type { IndexedRoute, PathIndex } from './path-index.ts'
 import type { HostEntry, HostRoutes, WwwRedirectEntry } from './route.ts'
 
 /**
- * The routing table. Maps each host name to the JSON of its `HostEntry`. Keys that start with a capital letter are not
- * hosts: they hold Gateway API entries, and values that routes refer to by key, such as source ranges.
+ * The routing table: the data in nginx's shared memory from which Lua routes requests, and which changes without a
+ * reload. It maps each host name to the JSON of its `HostEntry`. Keys that start with a capital letter are not hosts:
+ * they hold Gateway API entries, and values that routes refer to by key, such as source ranges.
  */
 export interface RouteTable {
   readonly [host: string]: string

@@ -1,7 +1,6 @@
 // The controller updates nginx in two ways: it changes the data that Lua reads from shared memory, or it reloads
 // nginx.conf. This file has the types for a state of nginx and for a change to that data, with their helpers.
 //
-// A "settings class" is a named location (`@class-HASH`) in nginx.conf, shared by the routes that have equal settings.
 // The routing table in shared memory refers to it by name. A class that nginx.conf does not have yet needs a reload.
 
 import type { Model } from '../../read/model/model.ts'

@@ -72,8 +72,8 @@ export function luaLoopProtectionHook(
 }
 
 /**
- * Renders the hook for dynamic routing. It looks up the request's host and path in the routing table (a shared
- * dictionary), and jumps to the named location that has the route's settings.
+ * Renders the hook for dynamic routing. It looks up the request's host and path in the routing table, and jumps to the
+ * named location that has the route's settings.
  *
  * @param entry - the Lua function to call: `route` for Ingresses, `route_gateway` for a Gateway's servers, or
  * `route_challenge` for the paths of ACME HTTP-01 challenges

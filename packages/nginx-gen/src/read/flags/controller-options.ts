@@ -106,8 +106,8 @@ export interface ControllerOptions {
   readonly hostOwnersConfigMap?: string | undefined
   /**
    * Whether timeouts, source ranges, CORS, auth URLs and rate limit keys are stored in the routing table instead of
-   * nginx.conf, so that changing them needs no reload. The routing table is the shared memory in which Lua looks up
-   * hosts. These extra entries have keys that start with a capital letter. The controller (ingress-ts) sets this.
+   * nginx.conf, so that changing them needs no reload. These extra entries have keys that start with a capital letter.
+   * The controller (ingress-ts) sets this.
    */
   readonly routeData?: boolean | undefined
   /** The maximum number of hosts per namespace that may have a server block. Default: 1,000. */
