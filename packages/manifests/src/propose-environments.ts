@@ -5,6 +5,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isFailingProblem } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
+import { parseManifests } from '@kubewire/kube-model/manifest'
 import type { Environment, RepositoryConfig } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { createFileIndex } from './environment-files.ts'
@@ -41,9 +42,15 @@ interface SourceCandidate {
   readonly definingFiles: readonly string[]
 }
 
-const networkingOrWorkloadKind =
-  /^kind: *(?:Service|Ingress|\w+Route|Gateway|NetworkPolicy|Deployment|StatefulSet)\s*$/m
-const isManifest = (text: string): boolean => /^kind:/m.test(text) && /^apiVersion:/m.test(text)
+const networkingOrWorkloadKind = /^(?:Service|Ingress|\w+Route|Gateway|NetworkPolicy|Deployment|StatefulSet)$/
+
+/** Returns the kinds of a file's objects. Block-style YAML is not parsed, so a manifest with a syntax error counts. */
+function kindsIn({ text, name }: ManifestFile): readonly string[] {
+  if (!text.includes('apiVersion')) return []
+  const kinds = [...text.matchAll(/^kind: *["']?(\w*)/gm)].map(([, kind = '']) => kind)
+  if (/^apiVersion:/m.test(text) && !kinds.some((kind) => kind.endsWith('List'))) return kinds
+  return parseManifests(text, name).objects.flatMap(({ apiVersion, kind }) => (apiVersion && kind ? kind : []))
+}
 
 /**
  * Proposes one environment for each Flux cluster, kustomize overlay and directory of manifests, and for each chart with
@@ -62,7 +69,7 @@ export function proposeEnvironments(
   const environmentOf = (source: EnvironmentSource): Environment => ({ name: '', config, sources: [source] })
   const selection = new SourceSelection((source) => pathsReadBy(environmentOf(source), render))
   const manifests = tree.files.filter(
-    ({ text, name }) => isManifest(text) && !basename(name).startsWith('kustomization.'),
+    (file) => kindsIn(file).length > 0 && !basename(file.name).startsWith('kustomization.'),
   )
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
   // First the directories that Flux or Argo CD starts from, such as `clusters/prod`, which are always kept.
@@ -186,7 +193,9 @@ function findTopLevelCandidates(
     .map(({ file }) => ({ definingFiles: [file], source: { kustomization: relativePath(dirname(file)) } }))
   const standaloneManifests = manifests
     .filter(({ name }) => !included.has(resolve(name)) && !tree.kustomizations.includes(dirname(name)))
-    .filter(({ text }) => networkingOrWorkloadKind.test(text) || fluxOrArgoPattern.test(text))
+    .filter(
+      (file) => kindsIn(file).some((kind) => networkingOrWorkloadKind.test(kind)) || fluxOrArgoPattern.test(file.text),
+    )
   const byDirectory = groupBy(standaloneManifests, ({ name }) => dirname(name))
   const manifestCandidates = [...byDirectory].flatMap(([path, files]): readonly SourceCandidate[] =>
     // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
