@@ -71,3 +71,18 @@ it.each([
   }
   expect([needsReview('authelia:4'), needsReview('shop:1')]).toEqual([expected, false])
 })
+
+const secret = (content) => [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'app' }, ...content }]
+
+it.each([
+  ['htpasswd', true],
+  ['users.htpasswd', true],
+  ['AUTH_TOKEN', false],
+])('a changed key %s of a Secret needs review: %s', (key, expected) => {
+  const before = secret({ stringData: { [key]: 'ann:hash1' } })
+  const result = diff(before, secret({ stringData: { [key]: 'ann:hash1\nbob:hash2' } }))
+  expect(result.hasUncomparedChanges).toBe(expected)
+  expect(JSON.stringify(result)).not.toMatch(/bob|hash2/)
+  expect(diff(before, secret({ data: { [key]: btoa('ann:hash1') } })).hasUncomparedChanges).toBe(false)
+  expect(diff([], before).hasUncomparedChanges).toBe(false)
+})

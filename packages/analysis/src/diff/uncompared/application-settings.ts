@@ -3,8 +3,8 @@
 // can access an application. `mayAffectAccess` names the changed settings whose names suggest access control, such as
 // `BASIC_AUTH`. A ConfigMap can appear in both.
 
-import { type ConfigMap, deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
-import { podTemplateOf } from '@kubewire/kube-model/infer'
+import { type ConfigMap, deepEqual, groupBy, type KubeObject, type Secret } from '@kubewire/kube-model'
+import { podTemplateOf, withApiDefaults } from '@kubewire/kube-model/infer'
 import { digestOf, leafDigests, parseYamlOrKeepText } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
@@ -46,10 +46,12 @@ export function applicationSettingChanges(
   const oldSettings = [
     ...changedConfigMaps.map(({ name, oldMap }): NamedDigests => [name, configMapAccessDigests(oldMap)]),
     ...settingsOfWorkloadsInBoth(before, after),
+    ...passwordFilesOfSecretsInBoth(before, after),
   ]
   const newSettings = [
     ...changedConfigMaps.map(({ name, newMap }): NamedDigests => [name, configMapAccessDigests(newMap)]),
     ...settingsOfWorkloadsInBoth(after, before),
+    ...passwordFilesOfSecretsInBoth(after, before),
   ]
   const { mayAffectAccess } = compareDigests(oldSettings, newSettings, before.harmlessValues)
   return {
@@ -65,6 +67,22 @@ export function applicationSettingChanges(
 
 function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
   return new Map(objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => [nameWithoutKustomizeHash(one), one]))
+}
+
+/**
+ * Returns the htpasswd files of each Secret that `other` also contains. Other keys, such as `AUTH_TOKEN`, mostly hold
+ * the application's own credentials.
+ */
+function passwordFilesOfSecretsInBoth(input: Input, other: Input): readonly NamedDigests[] {
+  const secretsOf = ({ objects }: Input): readonly KubeObject[] => objects.filter(({ kind }) => kind === 'Secret')
+  const namesInOtherInput = new Set(secretsOf(other).map(nameWithoutKustomizeHash))
+  return [...groupBy(secretsOf(input), nameWithoutKustomizeHash)]
+    .filter(([name]) => namesInOtherInput.has(name))
+    .map(([name, definitions]) => {
+      const entries = definitions.map(withApiDefaults).flatMap(({ data }: Secret) => Object.entries(data ?? {}))
+      const files = [...groupBy(entries, ([key]) => key)].filter(([key]) => /htpasswd/i.test(key))
+      return [name, Object.fromEntries(files.map(([key, versions]) => [key, digestOf(versions)]))]
+    })
 }
 
 /** Returns the access-related container settings of each workload that `other` also contains. */
