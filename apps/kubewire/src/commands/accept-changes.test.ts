@@ -265,7 +265,7 @@ describe('the ranges of an entry', () => {
 
   it.each([
     ['a long allowlist', allowing, `${office}, ${many}, 204.0.0.0/6`, /now allows 203.*204\.0\.0\.0\/6/],
-    ['a /0', allowing, '0.0.0.0/0', `now allows any address (0.0.0.0/0); no longer lists ${office}`],
+    ['a /0', allowing, '0.0.0.0/0', `now allows any address (0.0.0.0/0); previously allowed ${office}`],
     ['a removed allowlist', (list) => site(list ? ranges(list) : {}), '', 'now allows any address;'],
     ['a denylist', (list) => site({ 'denylist-source-range': list }), '10.0.0.0/8', `no longer denies ${office}`],
     ['a load balancer', balancer, `${office}, 204.0.0.0/6`, 'now allows 204.0.0.0/6'],

@@ -20,7 +20,7 @@ export function describeRangeChanges(
   return [
     ...describeMissingRanges('now allows', newRanges.allowed, oldRanges.allowed),
     ...describeMissingRanges('no longer denies', oldRanges.denied, newRanges.denied),
-    ...describeMissingRanges('no longer lists', oldRanges.allowed, newRanges.allowed),
+    ...describeMissingRanges('previously allowed', oldRanges.allowed, newRanges.allowed),
     ...describeMissingRanges('now denies', newRanges.denied, oldRanges.denied),
   ]
 }
