@@ -176,7 +176,44 @@ it('another controller may terminate TLS for a TCPRoute, and share a port betwee
   expect(errors(objects)).toEqual([])
   for (const to of [byName, 'https://www.example.net/']) expect((await ask(objects, to))[0]).toEqual(['reaches'])
   expect((await ask(objects, `${address}:5671`, { headers: ['Host: mq.example.net'] }))[0]).toEqual(['reaches'])
-  expect(errors(cluster('kubewire', routes, more))).toContain('gateway-invalid')
+  expect(errors(cluster('kubewire', routes, more))).toEqual(['route-not-attached'])
+})
+
+describe.each(['kubewire', 'cilium'])('a terminating listener of class %s', (className) => {
+  const withTls = (settings, ...more) =>
+    cluster(
+      className,
+      [route('TLSRoute', { sectionName: 'mq' }, [api], ['mq.example.net']), ...more],
+      [{ name: 'mq', protocol: 'TLS', port: 5671, tls: settings }],
+    )
+  const terminate = { certificateRefs: [{ name: 'key' }] }
+  const question = 'port 5671/TLS for mq.example.net to Service shop/api:80'
+
+  it('reaches the backend of its TLSRoute', async () => {
+    expect(errors(withTls(terminate))).toEqual([])
+    expect(await ask(withTls(terminate), 'mq.example.net:5671')).toEqual([
+      ['reaches'],
+      expect.stringMatching(/terminates\s+TLS/),
+    ])
+  })
+
+  it('fails in explain, lint and diff if its Secret lacks a ReferenceGrant', async () => {
+    const broken = withTls({ certificateRefs: [{ name: 'key', namespace: 'data' }] })
+    expect((await ask(broken, 'mq.example.net:5671'))[0][0]).toBe('fails')
+    expect(lint(broken).findings.map(({ rule }) => rule)).toContain('gateway-invalid')
+    expect(diff(withTls(terminate), broken).cut.map((one) => one.question)).toContain(question)
+  })
+
+  it('loses TLS to the backend when it replaces passthrough, unless a BackendTLSPolicy applies', () => {
+    const spec = {
+      targetRefs: [{ group: '', kind: 'Service', name: 'api' }],
+      validation: { hostname: 'api.example.net', wellKnownCACertificates: 'System' },
+    }
+    const policy = { apiVersion, kind: 'BackendTLSPolicy', metadata: { namespace: 'shop', name: 'api' }, spec }
+    const lost = (after) => diff(withTls({ mode: 'Passthrough' }), after).lostProtections.map((one) => one.question)
+    expect(lost(withTls(terminate))).toEqual([`${question}: TLS to the backend`])
+    expect(lost(withTls(terminate, policy))).toEqual([])
+  })
 })
 
 it("the source ranges of ingress-ts's ConfigMap apply to a stream", async () => {

@@ -39,6 +39,8 @@ export const testPackages = new Map([
   ['sudo', "a test follows the demo's advice, as a user who exists only in that test"],
   ['wrk', 'load during reloads'],
   ['gunicorn', 'a backend that is not written for Node'],
+  ['redis-server', 'a backend behind a listener that terminates TLS'],
+  ['redis-tools', 'redis-cli, its client'],
   ['chromium', 'tests of the page of kubewire ui'],
   ['patchelf', 'the nginx of Debian testing runs with its own libraries'],
   ['lua-check', 'lint of Lua files'],

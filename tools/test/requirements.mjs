@@ -20,6 +20,7 @@ const packagesByPath = [
   [/^test\/ingress\/(?:churn|reload)/, ['wrk']],
   [/^test\/ingress\/(?:sessions|transparency)/, ['patchelf']],
   [/^test\/ingress\/transparency/, ['gunicorn']],
+  [/^test\/ingress\/tls-termination/, ['redis-server', 'redis-tools']],
   [/^test\/deploy\/launch/, ['libcap2-bin']],
   [/^test\/deploy\/running/, ['prometheus']],
   [/^test\/packages\/newcomer/, ['sudo']],

@@ -20,6 +20,7 @@ import { sharedNginxScenarios } from './shared-nginx.ts'
 import { servesStreams, streamNginxScenarios } from './stream-nginx.ts'
 import { swapScenarios } from './swap.ts'
 import { tlsNameScenarios } from './tls-names.ts'
+import { terminationScenarios, terminationScenariosWithNjs } from './tls-termination.ts'
 import { transparencyScenarios } from './transparency/compare.ts'
 import { ingressCases } from './transparency/ingress-cases.ts'
 import { routeCases } from './transparency/route-cases.ts'
@@ -45,6 +46,8 @@ export const scenarios = {
   ...oldWorkerScenarios,
   ...sessionScenarios,
   ...tlsNameScenarios,
+  ...terminationScenarios,
+  ...terminationScenariosWithNjs,
   ...transparencyScenarios,
   ...ingressCases,
   ...routeCases,

@@ -43,6 +43,8 @@ export interface NginxFiles {
   /** The bearer token that the control socket requires. Never log it. */
   readonly controlToken: string
   readonly filesDir: string
+  /** The group of nginx's workers, if the controller runs as root. */
+  readonly workerGid: number | undefined
   readonly pidFile: string
   /** The directory for buffered bodies and cached authentication responses. */
   readonly tempDir: string
@@ -114,6 +116,7 @@ export async function createNginxFiles(
     controlSocket,
     controlToken: await readOrCreateToken(join(controlDir, 'token')),
     filesDir,
+    workerGid: workerIds?.gid,
     pidFile: join(runDir, 'nginx.pid'),
     inaccessibleDirectory: workerIds && findInaccessibleDirectory(resolve(runDir), workerIds, statSync),
     writeFiles: async (files) => {
@@ -156,7 +159,7 @@ function createDirectories(
 }
 
 /** Creates or reuses a subdirectory, sets its mode and owner, and returns its absolute path. */
-function makeDirectory(runDir: string, name: string, mode: number, owner?: UserIds): string {
+export function makeDirectory(runDir: string, name: string, mode: number, owner?: UserIds): string {
   const path = resolve(runDir, name)
   mkdirSync(path, { recursive: true, mode })
   chmodSync(path, mode)

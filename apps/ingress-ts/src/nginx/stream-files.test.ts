@@ -39,3 +39,13 @@ it('makes a table world-readable even if it was created with mode 0600', () => {
   files.writeTables(new Map([['a', 'row\n']]))
   expect(statSync(join(files.runDir, 'tables/a')).mode & 0o777).toBe(0o644)
 })
+
+it('removes the keys that are no longer listed', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'stream-files-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const files = createStreamFiles(dir)
+  const [old, renewed] = ['old', 'renewed'].map((name) => ({ name, content: 'key', isSecret: true }))
+  files.writeKeys([old, renewed])
+  files.removeKeysExcept([renewed])
+  expect(readdirSync(join(files.runDir, 'keys'))).toEqual(['renewed'])
+})

@@ -8,7 +8,7 @@
 // The tables, here for TCP port 5432, are:
 //
 // - `tcp-5432`: sorted rows of `HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN`. BACKEND names a table of endpoints, and ORIGIN
-//   names a file that identifies the route and its Service. To pick a backend by weight, `rowOf` draws a random number
+//   names a file that identifies the route and its Service. To pick a backend by weight, the script draws a number
 //   below 10⁹, and takes the hostname's first row whose LAST-DRAW is at least that number. With weights 1 and 3, the
 //   two rows have the LAST-DRAW 249999999 and 999999999.
 // - `tcp-5432.ranges`: sorted source ranges, each as its last and first address in hexadecimal. Allowing 10.0.0.0/8
@@ -17,11 +17,15 @@
 // `withTable` opens a table, and passes on its number of rows (`count`) and a function that reads one (`row`).
 // `note` logs a session in a file of its nginx worker, so that it can be ended if a later change revokes its access.
 //
-// nginx.conf calls the four exports:
+// nginx.conf calls the exports:
 //
 // - `access` denies a client that is outside the port's source ranges.
 // - `target` returns the endpoint to proxy to. With SSL passthrough, a connection passes through several stream servers
 //   ("hops"). A later hop is given its backend in `$stream_backend`, and so skips the port's table.
+// - `innerServer` is the first hop of a port with both TLS modes. It records the session, and returns the upstream of
+//   the server for its mode. That server is given the port in `$stream_outer_port`.
+// - `firstCertificate` and `secondCertificate` return the names of the key pair files for the client's server name.
+//   `clientCertificate` returns the one for backends.
 // - `notePassthrough` records the session at the first hop. It returns an empty string, and is evaluated only for that
 //   side effect.
 // - `readQuery` is a small DNS server that enables failover. After a failed connect, nginx tries another address only
@@ -59,7 +63,8 @@ function firstFrom(wanted, count, row) {
   return low < count ? row(low).split(' ') : [];
 }
 
-const portOf = (variables) => variables.protocol.toLowerCase() + '-' + variables.server_port;
+const portOf = (variables) => variables.protocol.toLowerCase() + '-' + (variables.stream_outer_port || variables.server_port);
+const serverNameOf = (variables) => (variables.ssl_protocol ? variables.ssl_server_name : variables.ssl_preread_server_name);
 
 // Like nginx, it takes an IPv4-mapped address for the IPv4 one.
 function admits(address, count, row) {
@@ -95,22 +100,46 @@ function hostnamesOf(serverName) {
   return labels.map((_, at) => (at === 0 ? name : '*.' + labels.slice(at).join('.'))).concat('*');
 }
 
-function rowOf(hostnames, count, row) {
-  const draw = String(Math.floor(Math.random() * 1e9)).padStart(9, '0');
-  for (let at = 0; at < hostnames.length; at++) {
-    const key = hash(hostnames[at]);
-    const fields = firstFrom(key + ' ' + draw, count, row);
-    if (fields[0] === key) return fields;
-  }
-  return [];
+// Looks up the most specific hostname in one of the port's tables. Returns its first row that is not before "from".
+function rowOf(variables, suffix, from) {
+  const hostnames = hostnamesOf(serverNameOf(variables));
+  return withTable(variables.stream_tables + '/' + portOf(variables) + suffix, (count, row) => {
+    for (let at = 0; at < hostnames.length; at++) {
+      const key = hash(hostnames[at]);
+      const fields = firstFrom(key + ' ' + from, count, row);
+      if (fields[0] === key) return fields;
+    }
+    return [];
+  });
 }
+
+const printDraw = (number) => String(number).padStart(9, '0');
+const randomDraw = () => printDraw(Math.floor(Math.random() * 1e9));
+// Both hops must draw the same backend, because the first records the Service that the second connects to.
+const clientDraw = (variables) =>
+  printDraw(parseInt(hash(variables.remote_addr + ' ' + variables.remote_port).slice(0, 12), 16) % 1e9);
+
+const originOf = (variables, fields) => (fields[3] ? fs.readFileSync(variables.stream_tables + '/' + fields[3], 'utf8') : '');
+
+function certificate(session, suffix, column) {
+  try {
+    return rowOf(session.variables, suffix, '')[column];
+  } catch (error) {
+    session.error('failed to read the certificates of ' + portOf(session.variables) + ': ' + error.message);
+    return '';
+  }
+}
+
+const firstCertificate = (session) => certificate(session, '.certificates', 1);
+const secondCertificate = (session) => certificate(session, '.certificates', 2);
+const clientCertificate = (session) => certificate(session, '.client', 1);
 
 // Appends the session to the worker's file, for lua/kubewire/streams.lua. read/model/session.ts of nginx-gen has the fields.
 function note(session, endpoint, readOrigin) {
   const variables = session.variables;
   if (!variables.stream_sessions) return;
   try {
-    const name = (variables.ssl_preread_server_name || '').replace(/[^A-Za-z0-9.-]/g, '_');
+    const name = (serverNameOf(variables) || '').replace(/[^A-Za-z0-9.-]/g, '_');
     const facts = [variables.protocol, variables.remote_addr, name, readOrigin()];
     const file = fs.openSync(variables.stream_sessions + '/' + variables.pid, 'a');
     // UDP clients share a socket. The one that nginx opens next for the backend gets the lowest free descriptor: this one.
@@ -134,19 +163,35 @@ function notePassthrough(session) {
   return '';
 }
 
+function innerServer(session) {
+  const variables = session.variables;
+  try {
+    const draw = clientDraw(variables);
+    const raw = rowOf(variables, '', draw);
+    const fields = raw[2] ? raw : rowOf(variables, '.tls', draw);
+    if (fields[2]) {
+      note(session, '', () => originOf(variables, fields));
+      return (raw[2] ? 'raw-' : 'tls-') + variables.server_port;
+    }
+  } catch (error) {
+    session.error('failed to read the endpoints of ' + portOf(variables) + ': ' + error.message);
+  }
+  return 'no-endpoints';
+}
+
 function target(session) {
   const variables = session.variables;
   const directory = variables.stream_tables + '/';
-  const hostnames = hostnamesOf(variables.ssl_preread_server_name);
   const port = portOf(variables);
   try {
-    // A later hop of SSL passthrough names its backend, and the first hop has noted the session.
-    const isHop = Boolean(variables.stream_backend);
-    const fields = isHop ? [] : withTable(directory + port, (count, row) => rowOf(hostnames, count, row));
+    // The first hop has noted the session of a later one.
+    const isHop = Boolean(variables.stream_backend || variables.stream_outer_port);
+    const draw = variables.stream_outer_port ? clientDraw(variables) : randomDraw();
+    const fields = variables.stream_backend ? [] : rowOf(variables, variables.ssl_protocol ? '.tls' : '', draw);
     const backend = variables.stream_backend || fields[2];
     const pick = (count, row) => count && row(Math.floor(Math.random() * count));
     const endpoint = backend && withTable(directory + backend, pick);
-    if (endpoint && !isHop) note(session, endpoint, () => (fields[3] ? fs.readFileSync(directory + fields[3], 'utf8') : ''));
+    if (endpoint && !isHop) note(session, endpoint, () => originOf(variables, fields));
     if (endpoint) return endpoint;
   } catch (error) {
     session.error('failed to read the endpoints of ' + port + ': ' + error.message);
@@ -174,5 +219,5 @@ function readQuery(session) {
   });
 }
 
-export default { access, target, notePassthrough, readQuery };
+export default { access, target, innerServer, firstCertificate, secondCertificate, clientCertificate, notePassthrough, readQuery };
 `

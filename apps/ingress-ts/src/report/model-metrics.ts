@@ -36,12 +36,15 @@ export function listServedCertificates(model: Model): readonly CertificateDetail
   const byId = new Map(model.tls.certificates.map((item) => [item.id, item] as const))
   // Each element maps hosts to certificate IDs. The first is for the Ingresses, and the others are for Gateway ports.
   const idsByHostMaps = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
-  return idsByHostMaps
-    .flatMap((idsByHost) => Object.entries(idsByHost))
-    .flatMap(([host, id]) => {
+  const ofTlsListeners = (model.gateway?.streams ?? [])
+    .flatMap(({ termination }) => Object.entries(termination?.certificates ?? {}))
+    .flatMap(([host, ids]) => ids.map((id) => [host, id] as const))
+  return [...idsByHostMaps.flatMap((idsByHost) => Object.entries(idsByHost)), ...ofTlsListeners].flatMap(
+    ([host, id]) => {
       const certificate = id === 'default' ? model.tls.defaultCertificate : byId.get(id)
       return certificate === undefined ? [] : certificateDetails(host, certificate)
-    })
+    },
+  )
 }
 
 /** Extracts the metric labels and the expiry time from one host's certificate. `facts` are its parsed X.509 fields. */

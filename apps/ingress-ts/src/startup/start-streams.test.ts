@@ -41,6 +41,7 @@ it.each([
   const wanted = {
     hasStreams: false,
     hasHeadlessPassthrough: true,
+    keyFiles: [],
     tables: new Map([['hosts', '']]),
     model: { stream: [] },
   }
@@ -66,6 +67,7 @@ it('logs an error once while the retries of an update fail in the same way', asy
   const wanted = {
     hasStreams: false,
     hasHeadlessPassthrough: true,
+    keyFiles: [],
     tables: new Map([['hosts', '']]),
     model: { stream: [] },
   }

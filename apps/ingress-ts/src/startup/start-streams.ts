@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Pipeline, WantedStreamConfig } from '@kubewire/nginx-gen/internal'
 import type { DaemonContext } from '../daemon-context.ts'
 import type { BusyPorts } from '../nginx/busy-ports.ts'
+import { canLoadCaBundle } from '../nginx/ca-bundle.ts'
 import type { NginxControlClient } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
@@ -45,7 +46,7 @@ interface StreamParts {
 export function streamNginxOptions({ flags }: DaemonContext, files: NginxFiles): Pipeline['options']['streamNginx'] {
   const isInstalled = existsSync(join(flags['nginx-modules-directory'], 'ngx_stream_js_module.so'))
   const script = isInstalled && files.inaccessibleDirectory === undefined ? streamScript : undefined
-  return { directory: streamDirectoryOf(files.runDir), script }
+  return { directory: streamDirectoryOf(files.runDir), script, canLoadCaBundle }
 }
 
 /** Creates the handle and the sync loops. nginx itself starts when the first TCP or UDP port is configured. */
@@ -96,7 +97,7 @@ export function createStreamRuntime(context: DaemonContext, parts: StreamParts):
     else if (result.kind === 'stopped') log.info('the nginx for streams stopped, since there are none')
     else onLoaded(result.kind)
   }
-  const files = createStreamFiles(parts.files.runDir)
+  const files = createStreamFiles(parts.files.runDir, parts.files.workerGid)
   const nginx = createStreamNginx(
     { binary: flags['nginx-binary'], log, onExit },
     files,

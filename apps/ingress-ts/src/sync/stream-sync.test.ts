@@ -18,7 +18,12 @@ function start() {
   const nginx = {
     pid: undefined,
     loadedConfig: undefined,
-    files: { writeTables: (tables) => world.calls.push(`write ${tables}`), invalidateTableCache: () => {} },
+    files: {
+      writeTables: (tables) => world.calls.push(`write ${tables}`),
+      writeKeys: () => {},
+      removeKeysExcept: () => {},
+      invalidateTableCache: () => {},
+    },
     load: async (text) => {
       if (world.isBroken) throw new Error('the port is in use')
       world.calls.push(`load ${text}`)

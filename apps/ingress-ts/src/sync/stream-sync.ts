@@ -60,6 +60,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const { nginx, desiredStreams, report, clock = systemClock } = parts
   let writtenStreams: WantedStreamConfig | undefined
   let acceptedStreams: WantedStreamConfig | undefined
+  // The version that nginx was last told to load, until that or a later one is accepted.
+  let loadedStreams: WantedStreamConfig | undefined
   // Whether nginx has exited unexpectedly, and has not been started again yet.
   let hasExited = false
   let nextReloadMs = 0
@@ -70,6 +72,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     if (writtenStreams === undefined || writtenStreams === acceptedStreams) return
     if (!matchesNginx(writtenStreams)) return
     acceptedStreams = writtenStreams
+    loadedStreams = undefined
     report({ kind: 'accepted', streams: writtenStreams })
   }
   const requireOwnership = async (): Promise<void> => {
@@ -91,6 +94,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     await requireOwnership()
     if (signal.aborted || writtenStreams === undefined || matchesNginx(writtenStreams)) return
     const kind = nginx.pid === undefined ? 'started' : 'reloaded'
+    loadedStreams = writtenStreams
     await nginx.load(writtenStreams.text)
     nextReloadMs = clock.nowMs() + 1000 / parts.reloadsPerSecond
     report({ kind })
@@ -110,6 +114,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     await requireOwnership()
     if (!isUnused()) return
     await nginx.quit(quitLimitMs)
+    nginx.files.removeKeysExcept(writtenStreams?.keyFiles ?? [])
     report({ kind: 'stopped' })
   }
   // Creates a loop that runs `apply` after `markDirty`, and retries it on failure. `apply` reads its own input, so the
@@ -134,7 +139,11 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     // With `hasHeadlessPassthrough`, the HTTP nginx reads the tables too, for TLS passthrough to headless Services.
     if (next.hasStreams || next.hasHeadlessPassthrough || nginx.pid !== undefined) {
       await requireOwnership()
+      nginx.files.writeKeys(next.keyFiles)
       nginx.files.writeTables(next.tables)
+      // A worker may just have read the previous tables. Without njs, the running nginx.conf names the keys.
+      const inUse = [next, writtenStreams, loadedStreams, acceptedStreams]
+      nginx.files.removeKeysExcept(inUse.flatMap((streams) => streams?.keyFiles ?? []))
     }
     writtenStreams = next
     acceptIfMatching()

@@ -43,14 +43,15 @@ export function httpRouteRows(model: Model): readonly Row[] {
 export function streamRows({ gateway }: Model): readonly Row[] {
   const rows: Row[] = []
   for (const { port, protocol, hosts } of [...(gateway?.streams ?? []), ...(gateway?.passthrough ?? [])])
-    for (const { hostname, route, targets } of hosts) {
+    for (const { hostname, route, targets, isTerminated } of hosts) {
       if (route === undefined) continue
+      const tlsMode = isTerminated ? 'terminate' : 'passthrough'
       for (const { backend } of targets)
         rows.push({
           host: hostname,
           path: '-',
           match: `${protocol} port ${port}`,
-          tls: protocol === 'TLS' ? 'passthrough' : '-',
+          tls: protocol === 'TLS' ? tlsMode : '-',
           backend: backend ? `${backend.service.namespace}/${backend.service.name}:${backend.port}` : '-',
           endpoints: backend?.endpoints?.length ?? 0,
           ingress: printRef(route),

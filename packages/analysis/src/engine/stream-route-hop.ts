@@ -3,6 +3,7 @@
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
 import { completenessAdvice } from '../input/completeness.ts'
 import { routeManifest } from '../input/gateway-input.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
@@ -93,9 +94,14 @@ function throughRoute(
   const parentName = parent.isMissingFromInput
     ? printRef(object)
     : `listener ${listener.object.name} of ${printRef(object)}`
+  const decryption =
+    !parent.isMissingFromInput && isTerminatingTlsListener(listener.object) ? ', which terminates TLS,' : ''
   return continueUnlessFailed(
     [
-      passingHop('route', `${printRef(route.ref)} on ${parentName} leads to ${backends}`, [object, route.ref]),
+      passingHop('route', `${printRef(route.ref)} on ${parentName}${decryption} leads to ${backends}`, [
+        object,
+        route.ref,
+      ]),
       ...checkRouteStatus(routeManifest(context.snapshot, route.ref), object),
       ...checkVendorPolicies(context, [route.ref, object]),
     ],

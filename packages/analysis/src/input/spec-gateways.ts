@@ -17,6 +17,7 @@ import {
   resolveGateways,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
+import { isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
 import { memoizeByIdentity } from './completeness.ts'
 import { gatewayRoutesOf } from './gateway-input.ts'
 import { buildPlaceholderGateways } from './placeholder-gateways.ts'
@@ -60,7 +61,7 @@ function resolveBySpecification(snapshot: GatewaySnapshot, ownGateways: OwnGatew
       .filter((one) => !handled.has(keyOf(one)))
       .map(portableGateway),
     ...wellFormed('ListenerSet', snapshot.listenerSets).map(portableListenerSet),
-    ...placeholderGateways,
+    ...placeholderGateways.map(portableGateway),
     ...routes.map(portableRoute),
     ...(routes.length > 0 ? [...snapshot.services].map(portableService) : []),
     ...(snapshot.referenceGrants ?? []),
@@ -107,12 +108,13 @@ function portableGateway({ spec, ...gateway }: Gateway): Gateway {
 }
 
 /**
- * Removes a listener's filters and most of its TLS settings. An HTTPS listener that refers to no Secret gets a
+ * Removes a listener's filters and most of its TLS settings. A terminating listener that refers to no Secret gets a
  * placeholder, because its controller may obtain the certificate in another way.
  */
-function portableListener({ filters: _, tls, ...listener }: Listener): Listener {
-  if (listener.protocol === 'TLS') return { ...listener, tls: { mode: tls?.mode ?? 'Terminate' } }
-  if (listener.protocol !== 'HTTPS') return listener
+function portableListener(original: Listener): Listener {
+  const { filters: _, tls, ...listener } = original
+  if (listener.protocol !== 'HTTPS' && !isTerminatingTlsListener(original))
+    return listener.protocol === 'TLS' ? { ...listener, tls: { mode: 'Passthrough' } } : listener
   const secrets = (tls?.certificateRefs ?? []).filter(({ kind = 'Secret' }) => kind === 'Secret')
   return { ...listener, tls: { certificateRefs: secrets.length > 0 ? secrets : [{ name: placeholderTlsSecretName }] } }
 }

@@ -18,18 +18,20 @@ import type { BackendTlsPolicyIndex } from './tls-policies.ts'
 
 const unverifiedTls: BackendTls = { hostname: '', caBundles: [], isUnverified: true }
 
-/**
- * Resolves a backendRef to a Service port and its TLS settings.
- *
- * @param skipsVerification - true if a route filter asks for TLS without verifying the backend's certificate. It is
- * ignored if a BackendTLSPolicy applies.
- */
+interface BackendUse {
+  /** Whether a route filter asks for TLS without verifying the backend's certificate. A BackendTLSPolicy overrides it. */
+  readonly skipsVerification: boolean
+  /** Whether the route is attached to a TLS listener in the mode `Terminate`. */
+  readonly isDecrypted: boolean
+}
+
+/** Resolves a backendRef to a Service port and its TLS settings. */
 export function resolveBackend(
   context: GatewayResolverContext,
   { tlsByTarget }: BackendTlsPolicyIndex,
   route: ObjectRef,
   reference: GatewayReference,
-  skipsVerification = false,
+  { skipsVerification, isDecrypted }: BackendUse,
 ): ServiceBackend | Fault {
   const serviceRef = referencedObjectRef(route, reference, 'Service')
   if (!isCoreKind(reference, 'Service'))
@@ -56,9 +58,10 @@ export function resolveBackend(
       reason: 'UnsupportedProtocol',
       message: `a TCPRoute cannot apply the BackendTLSPolicy of ${printRef(serviceRef)}`,
     }
-  // Routes that forward raw connections (TCP, UDP and TLS) do not originate TLS to the backend.
-  if (isStreamRouteKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }
+  // Routes that forward the client's bytes as they are do not originate TLS to the backend.
+  if (isStreamRouteKind(route.kind) && !isDecrypted) return { service, port, tls: undefined, isHttp2: false }
   if (isFault(tls)) return tls
+  if (isDecrypted) return { service, port, tls, isHttp2: false }
   const appProtocol = port.appProtocol?.toLowerCase() ?? ''
   if (tls === undefined && ['https', 'kubernetes.io/wss'].includes(appProtocol))
     return {

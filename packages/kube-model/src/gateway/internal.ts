@@ -15,6 +15,6 @@ export {
 export { checkReferenceGrant, type ListenerRejection } from './references.ts'
 export { buildRouteResolverContext, createResolverRejecting } from './resolve.ts'
 export { type AttachedRoute, type RouteResolverContext, resolveRoute } from './route.ts'
-export { isStreamListener, isStreamRouteKind, routeKinds } from './route-kinds.ts'
+export { isStreamListener, isStreamRouteKind, isTerminatingTlsListener, routeKinds } from './route-kinds.ts'
 export { findListenerRejections, withShadowedByGateway } from './shared-hosts.ts'
 export { policiesWithAncestors } from './tls-policies.ts'

@@ -7,6 +7,7 @@ import type { ObjectRef } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { type Fault, isFault } from './conditions.ts'
 import { checkCertificateRenewal, type GatewayResolverContext, resolveCertificate } from './references.ts'
+import { isTerminatingTlsListener } from './route-kinds.ts'
 
 /** The result of resolving a listener's `tls.certificateRefs`. */
 export interface ListenerCertificates {
@@ -26,17 +27,19 @@ export interface ListenerCertificates {
 
 const reason = 'InvalidCertificateRef'
 
-/** Resolves a listener's certificates. `owner` is its Gateway or ListenerSet. Only HTTPS listeners need any. */
+/** Resolves the certificates of a listener that terminates TLS. `owner` is its Gateway or ListenerSet. */
 export function resolveListenerCertificates(
   context: GatewayResolverContext,
   owner: ObjectRef,
-  { protocol, tls }: Listener,
+  listener: Listener,
 ): ListenerCertificates {
-  const references = tls?.certificateRefs ?? []
-  if (protocol !== 'HTTPS')
+  const references = listener.tls?.certificateRefs ?? []
+  const isTerminating = context.options.terminatesTls === true && isTerminatingTlsListener(listener)
+  if (listener.protocol !== 'HTTPS' && !isTerminating)
     return { usableSecrets: [], canServe: true, referenceError: undefined, assumedSecretError: undefined }
   if (references.length === 0) {
-    const referenceError = { reason, message: 'an HTTPS listener needs tls.certificateRefs' }
+    const subject = isTerminating ? 'a TLS listener in the mode Terminate' : 'an HTTPS listener'
+    const referenceError = { reason, message: `${subject} needs tls.certificateRefs` }
     return { usableSecrets: [], canServe: false, referenceError, assumedSecretError: undefined }
   }
   const results = references.map((reference) => resolveCertificate(context, owner, reference, reason))

@@ -12,7 +12,7 @@ import { anyHostname, hostnamesIntersect } from './hostnames.ts'
 import { listenerId } from './parent-listeners.ts'
 import type { GatewayResolverContext } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
-import { isStreamListener } from './route-kinds.ts'
+import { isStreamListener, isTerminatingTlsListener } from './route-kinds.ts'
 
 /** The sockets and hostnames that the listeners of earlier Gateways and ListenerSets have already taken. */
 export interface SocketReservations {
@@ -27,6 +27,7 @@ export interface SocketReservations {
 
 interface SocketReservation {
   readonly protocol: string
+  readonly listeners: Listener[]
   /** The Gateway or ListenerSet that serves each hostname. */
   readonly hostnames: Map<string, ObjectRef>
 }
@@ -51,7 +52,12 @@ export function reserveSocketAndHostname(
   // `heldSocket` is where the listener reserves its hostname. It is absent if another object already has the hostname.
   if (heldSocket !== undefined && hostname !== anyHostname) hostnameOwners.set(`${heldSocket} ${hostname}`, owner)
   if (!isTrue(conditions, 'Accepted')) return
-  const reservation = acceptedBySocket.get(socket) ?? { protocol: object.protocol, hostnames: new Map() }
+  const reservation: SocketReservation = acceptedBySocket.get(socket) ?? {
+    protocol: object.protocol,
+    listeners: [],
+    hostnames: new Map(),
+  }
+  reservation.listeners.push(object)
   reservation.hostnames.set(hostname, owner)
   acceptedBySocket.set(socket, reservation)
 }
@@ -79,6 +85,14 @@ export function findPortConflict(
   )
   if (conflicting !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${conflicting.protocol}` }
+  if (
+    options.mixesTerminatedTlsAndHttps === false &&
+    mixesTerminationWithHttps(listener, [...(reservation?.listeners ?? []), ...competitors])
+  )
+    return {
+      reason: 'ProtocolConflict',
+      message: `HTTPS listeners and TLS listeners in the mode Terminate cannot share port ${port}`,
+    }
   const hostnameOwner = reservation?.hostnames.get(hostname)
   const isDuplicate = hostnameOwner !== undefined || competitors.some((other) => other.hostname === listener.hostname)
   if (!isDuplicate) return undefined
@@ -89,6 +103,11 @@ export function findPortConflict(
     reason: 'HostnameConflict',
     message: `${hostnameOwner === undefined ? 'another listener' : printRef(hostnameOwner)} ${overlap}`,
   }
+}
+
+function mixesTerminationWithHttps(listener: Listener, others: readonly Listener[]): boolean {
+  if (listener.protocol === 'HTTPS') return others.some(isTerminatingTlsListener)
+  return isTerminatingTlsListener(listener) && others.some(({ protocol }) => protocol === 'HTTPS')
 }
 
 /**

@@ -24,7 +24,7 @@ import {
 } from './listener-conflicts.ts'
 import { type GatewayResolverContext, noValidCaError, resolveCaBundles } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
-import { isStreamListener } from './route-kinds.ts'
+import { isStreamListener, isTerminatingTlsListener } from './route-kinds.ts'
 
 /**
  * Where a listener receives traffic. Usually both sockets are the same. If the data plane cannot serve port 443 of the
@@ -89,12 +89,15 @@ function resolveListener(
   )
   const referenceError =
     certificates.referenceError ?? clientValidation?.referenceError ?? kinds.fault ?? certificates.assumedSecretError
+  // A route's backends depend on whether a listener decrypts for it, so none attaches where that is impossible.
+  const cannotTerminate =
+    isTerminatingTlsListener(listener) && (socketError !== undefined || conflict?.reason === 'ProtocolConflict')
   return {
     ref: owner,
     object: listener,
     hostname,
     socket,
-    supportedKinds: kinds.supported,
+    supportedKinds: cannotTerminate ? [] : kinds.supported,
     certificates: certificates.usableSecrets,
     clientValidation: clientValidation?.validation,
     // The error that keeps the listener from serving traffic. An accepted listener may still lack a certificate.
@@ -185,12 +188,10 @@ function validateProtocol({ options }: GatewayResolverContext, listener: Listene
       message: `protocol ${quoteFound(protocol)} is not supported: use HTTP${options.servesStreams ? ', HTTPS, TLS, TCP or UDP' : ' or HTTPS'}`,
     }
   if (port < 1 || port > 65_535) return { reason: 'PortUnavailable', message: `${port} is not a valid port` }
-  // A TLS listener must pass TLS through, unless the data plane can also terminate it. Any other listener must have the
-  // default mode, `Terminate`.
-  const requiredMode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
-  const allowsAnyMode = protocol === 'TLS' && options.terminatesTls
-  if (!allowsAnyMode && (tls?.mode ?? 'Terminate') !== requiredMode)
-    return { reason: 'UnsupportedValue', message: `tls.mode of a ${protocol} listener must be ${requiredMode}` }
+  const tlsModes = options.terminatesTls ? ['Terminate', 'Passthrough'] : ['Passthrough']
+  const modes = protocol === 'TLS' ? tlsModes : ['Terminate']
+  if (!modes.includes(tls?.mode ?? 'Terminate'))
+    return { reason: 'UnsupportedValue', message: `tls.mode of a ${protocol} listener must be ${modes.join(' or ')}` }
   return filters === undefined
     ? undefined
     : { reason: 'UnsupportedValue', message: 'listener filters are not supported' }
@@ -201,7 +202,7 @@ function servableRouteKinds({ options }: GatewayResolverContext, listener: Liste
   if (!options.servesStreams || !isStreamListener(listener)) return []
   const terminatesTls = listener.protocol === 'TLS' && listener.tls?.mode !== 'Passthrough'
   if (!terminatesTls) return [`${listener.protocol}Route`]
-  return options.terminatesTls ? ['TLSRoute', 'TCPRoute'] : []
+  return options.terminatesTls ? (options.terminatedRouteKinds ?? ['TLSRoute', 'TCPRoute']) : []
 }
 
 /**

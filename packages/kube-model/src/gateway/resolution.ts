@@ -47,10 +47,14 @@ export interface ResolveOptions {
    * With `servesStreams`, whether a TLS listener may terminate TLS for TLSRoutes and TCPRoutes. The default is false.
    */
   readonly terminatesTls?: boolean
+  /** With `terminatesTls`, the route kinds that such a listener serves. The default is both. */
+  readonly terminatedRouteKinds?: readonly ('TLSRoute' | 'TCPRoute')[]
   /**
    * With `servesStreams`, whether TLS and HTTPS listeners may share a port, distinguished by SNI. The default is false.
    */
   readonly mixesTlsAndHttps?: boolean
+  /** With `mixesTlsAndHttps`, whether that includes TLS listeners in the mode `Terminate`. The default is true. */
+  readonly mixesTerminatedTlsAndHttps?: boolean
   /** Whether the ExternalAuth filter is supported, for HTTP and without `forwardBody`. The default is false. */
   readonly asksExternalAuth?: boolean
   /** The status codes that the data plane can retry. The default is all. */

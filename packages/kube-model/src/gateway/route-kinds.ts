@@ -1,6 +1,8 @@
 // The Gateway API route kinds, and the distinction between request routes (HTTP, gRPC) and stream routes (TLS, TCP,
 // UDP). Used throughout the resolver.
 
+import type { Listener } from '../objects/gateway.ts'
+
 /** All route kinds, in order of precedence. */
 export const routeKinds = ['HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'UDPRoute'] as const
 
@@ -12,4 +14,9 @@ export function isStreamRouteKind(kind: string): boolean {
 /** Reports whether a listener's protocol is TLS, TCP or UDP. */
 export function isStreamListener({ protocol }: { readonly protocol: string }): boolean {
   return isStreamRouteKind(`${protocol}Route`)
+}
+
+/** Reports whether a listener has the protocol TLS and the mode `Terminate`, which is the default. */
+export function isTerminatingTlsListener({ protocol, tls }: Listener): boolean {
+  return protocol === 'TLS' && (tls?.mode ?? 'Terminate') === 'Terminate'
 }

@@ -11,7 +11,7 @@ import { anyHostname, servedHostnames } from './hostnames.ts'
 import type { AttachableListener } from './parent-listeners.ts'
 import { type GatewayResolverContext, parentKey, referencedObjectRef } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
-import { isStreamRouteKind } from './route-kinds.ts'
+import { isStreamRouteKind, isTerminatingTlsListener } from './route-kinds.ts'
 import type { RuleLookups } from './rule-targets.ts'
 import { type RouteRules, resolveHttpAndGrpcRules, resolveStreamRules } from './rules.ts'
 import type { BackendTlsPolicyIndex } from './tls-policies.ts'
@@ -121,10 +121,11 @@ function resolveRulesWithinLimit(
 ): RouteRules {
   // An HTTPRoute without `rules` defaults to one rule that matches everything.
   const specRules = route.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
+  const lookups = buildRuleLookups(context, ref, listeners)
   // The stream kinds are TLSRoute, TCPRoute and UDPRoute.
   const resolved = isStreamRouteKind(kind)
-    ? resolveStreamRules(specRules, buildRuleLookups(context, ref))
-    : resolveHttpAndGrpcRules(specRules, buildRuleLookups(context, ref), context.options)
+    ? resolveStreamRules(specRules, lookups)
+    : resolveHttpAndGrpcRules(specRules, lookups, context.options)
   // The size depends on `copies`, because the data plane stores the rules once for each pair of listener and hostname.
   const hostnames = routeHostnames(route)
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
@@ -138,14 +139,19 @@ function rejectExtensions(): Fault {
 }
 
 /** Returns the functions with which a route's rules resolve their backendRefs and ExtensionRef filters. */
-function buildRuleLookups(context: RouteResolverContext, route: ObjectRef): RuleLookups {
+function buildRuleLookups(
+  context: RouteResolverContext,
+  route: ObjectRef,
+  listeners: readonly AttachableListener[],
+): RuleLookups {
+  const isDecrypted = listeners.some(({ object }) => isTerminatingTlsListener(object))
   const { checkExtensions = rejectExtensions } = context.options
   return {
     resolveBackend: (reference, extensions = []) => {
       // `extensions` are ExtensionRef filters. One can request TLS to the backend without verifying its certificate.
-      const isUnverified =
-        extensions.length > 0 && context.options.skipsVerification?.(route.namespace ?? '', extensions)
-      return resolveBackend(context, context.tlsPolicies, route, reference, isUnverified)
+      const skipsVerification =
+        extensions.length > 0 && context.options.skipsVerification?.(route.namespace ?? '', extensions) === true
+      return resolveBackend(context, context.tlsPolicies, route, reference, { skipsVerification, isDecrypted })
     },
     checkExtensions: (references) => checkExtensions(route.namespace ?? '', references),
   }

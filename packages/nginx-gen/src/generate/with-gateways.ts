@@ -23,6 +23,7 @@ import { GatewayResourceCollector } from '../read/translate/gateway-resources.ts
 import { listenersBySocket } from '../read/translate/gateway-sockets.ts'
 import { buildGatewayPassthroughs, buildGatewayStreams } from '../read/translate/gateway-streams.ts'
 import type { TranslationBase } from '../read/translate/model-parts.ts'
+import { backendCaFilesOf } from './nginx-conf/stream-backend-tls.ts'
 import { gatewayFaults, gatewayProblem } from './routing/gateway-problems.ts'
 import { withAllLostTies } from './routing/grpc-tie-status.ts'
 import { hasIngressHost, indexIngressHosts } from './routing/ingress-hosts.ts'
@@ -57,7 +58,17 @@ export function withGateways<T extends WithProblems<Model>>(
 
   const routesOf = ({ routes }: ResolvedListener): readonly ResolvedRoute[] => routes
   const isIngressHost = (name: string): boolean => hasIngressHost(model, name)
-  const streams = buildGatewayStreams(restrictedResolution.gateways, { context, ingressReader }, slicesOf, routesOf)
+  const streams = buildGatewayStreams(
+    restrictedResolution.gateways,
+    { context, ingressReader },
+    slicesOf,
+    routesOf,
+    (secret) => {
+      resources.addKeyPairFile(secret)
+      return resources.addCertificate(secret)
+    },
+  )
+  resources.files.push(...streams.flatMap(backendCaFilesOf))
   const passthrough = buildGatewayPassthroughs(
     restrictedResolution.gateways,
     { context, ingressReader },

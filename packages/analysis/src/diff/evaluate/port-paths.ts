@@ -1,8 +1,9 @@
 // Lists the ports that one side of a diff (the old or the new manifests) exposes outside the cluster: load balancers,
 // node ports, external IPs, host ports and TCP/UDP listeners. Called by access/ports.ts.
 
-import { joinHostPort, keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { anyHostname } from '@kubewire/kube-model/gateway'
+import { joinHostPort, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { anyHostname, type GatewaySnapshot, type ResolvedListener, wellFormed } from '@kubewire/kube-model/gateway'
+import { isTerminatingTlsListener, listenerId } from '@kubewire/kube-model/internal/gateway'
 import { findPortByNumber } from '../../engine/service-addresses.ts'
 import { hasInternalLoadBalancer } from '../../input/access.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
@@ -39,7 +40,7 @@ export interface ExposedPortPath extends AccessPath {
 export function listExposedPorts(side: DiffSide): readonly ExposedPortPath[] {
   const { input } = side
   return [
-    ...exposedStreamRoutePorts(input),
+    ...exposedStreamRoutePorts(side),
     ...exposedConfigMapPorts(side),
     ...[...input.snapshot.services].flatMap((service) => exposedServicePorts(input, service)),
     ...exposedHostPorts(input),
@@ -142,16 +143,26 @@ function exposedHostPorts({ objects }: Input): readonly ExposedPortPath[] {
 }
 
 /** Returns a path for each backend of a TLSRoute, TCPRoute or UDPRoute. */
-function exposedStreamRoutePorts(input: Input): readonly ExposedPortPath[] {
+function exposedStreamRoutePorts({ input, model }: DiffSide): readonly ExposedPortPath[] {
   if (gatewayRoutesOf(input.snapshot).length === 0) return []
   // The second argument has the Gateways to skip, so `undefined` resolves all Gateways. `placeholderGatewayKeys` has
   // the placeholders for Gateways that a route refers to but the input lacks.
   const { resolution, placeholderGatewayKeys } = resolveOtherGateways(input.snapshot, undefined)
+  const ownListeners = new Map(
+    model.gateway?.resolution.gateways.flatMap(({ listeners }) => listeners).map((one) => [listenerId(one), one]),
+  )
+  // Whether a terminating listener serves, and which routes, depends on its certificate and on the controller.
+  const asServed = (listener: ResolvedListener): readonly ResolvedListener[] => {
+    if (!isTerminatingTlsListener(listener.object)) return [listener]
+    const own = ownListeners.get(listenerId(listener))
+    if (own !== undefined) return own.fault === undefined ? [own] : []
+    return listener.fault?.reason === 'RefNotPermitted' ? [] : [listener]
+  }
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
     // `addressFilters` has the source ranges of the Gateway's load balancer, and the two nginx lists those of its
     // proxy.
     const { isInternal, addressFilters, nginxAllowlist, nginxDenylist, objects } = gatewayExposure(input, ref)
-    return servedStreams({ listeners }, placeholderGatewayKeys.has(keyOf(object))).map(
+    return servedStreams({ listeners: listeners.flatMap(asServed) }, placeholderGatewayKeys.has(keyOf(object))).map(
       ({ route, listener, port, hostname, backend }) => {
         const { name, protocol } = listener.object
         const listenerText = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
@@ -163,11 +174,29 @@ function exposedStreamRoutePorts(input: Input): readonly ExposedPortPath[] {
           answer: admittedAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
             backends: [resolveReachedBackend(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
             objects: [...objects, route],
+            ...(hasTlsToBackend(input, listener, backend) && { guards: [{ name: 'TLS to the backend' }] }),
           }),
         }
       },
     )
   })
+}
+
+/** Reports whether a TLS listener passes TLS through, or a BackendTLSPolicy encrypts its connections again. */
+function hasTlsToBackend(
+  { snapshot }: Input,
+  { object }: ResolvedListener,
+  backend: ObjectRef & { readonly port: number | undefined },
+): boolean {
+  if (!isTerminatingTlsListener(object)) return object.protocol === 'TLS'
+  const ports = snapshot.services.get(backend.name, backend.namespace)?.spec?.ports
+  const portName = ports?.find(({ port }) => port === backend.port)?.name
+  return wellFormed('BackendTLSPolicy', (snapshot as GatewaySnapshot).backendTlsPolicies)
+    .filter(({ metadata }) => metadata?.namespace === backend.namespace)
+    .flatMap(({ spec }) => spec?.targetRefs ?? [])
+    .some(
+      ({ name, sectionName = portName }) => name === backend.name && (ports === undefined || sectionName === portName),
+    )
 }
 
 /** Returns a path for each entry of the controllers' `tcp-services` and `udp-services` ConfigMaps. */

@@ -9,7 +9,7 @@ export const gatewayInvalid: LintRule = {
   id: 'gateway-invalid',
   severity: 'error',
   summary: 'a Gateway, ListenerSet, listener or BackendTLSPolicy is rejected or has an unresolved reference',
-  docs: 'The controller would report the same reason in the status of the object. Listeners need a distinct port and hostname, and for HTTPS a certificate. ingress-ts serves the protocols HTTP, HTTPS, TCP, UDP, and TLS in the mode `Passthrough`. A Secret in another namespace needs a ReferenceGrant.',
+  docs: 'The controller would report the same reason in the status of the object. Listeners need a distinct port and hostname, and a certificate if they terminate TLS. ingress-ts serves the protocols HTTP, HTTPS, TLS, TCP and UDP. A Secret in another namespace needs a ReferenceGrant.',
   example: exampleRoute({ listener: 'protocol: HTTPS, port: 443' }),
   // Other lint rules report errors in routes, and TLS options that the controller ignores.
   check: (snapshot) =>

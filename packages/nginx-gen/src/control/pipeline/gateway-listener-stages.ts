@@ -145,13 +145,15 @@ function putBackendTlsPolicies(parts: GatewayStageContext): void {
  * the Ingress serves it.
  */
 function putStreams({ outputs, settings, tables }: GatewayStageContext): void {
-  const { slicesOf } = settings()
+  const { slicesOf, context, ingressReader, baseModel } = settings()
   const gateways = tables.gatewayModel.get('')?.resolution.gateways
   if (gateways === undefined) return
   const routesOf = (listener: ResolvedListener): readonly ResolvedRoute[] =>
     tables.listenerRoutes.getAll(listenerId(listener)).toSorted(byPrecedence)
   const isIngressHost = (name: string): boolean => findIngressHost(outputs.ingressByHost, name) !== undefined
-  const streams = buildGatewayStreams(gateways, settings(), slicesOf, routesOf)
+  const resources = new GatewayResourceCollector(context, ingressReader, baseModel)
+  const streams = buildGatewayStreams(gateways, settings(), slicesOf, routesOf, resources.addCertificate)
+  for (const certificate of new Set(resources.certificates)) outputs.certificates.put(certificate.id, certificate)
   const passthrough = buildGatewayPassthroughs(gateways, settings(), slicesOf, routesOf, isIngressHost)
   tables.streams.put('', streams)
   tables.passthrough.put('', passthrough)

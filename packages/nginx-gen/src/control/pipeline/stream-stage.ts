@@ -8,6 +8,7 @@
 
 import type { ObjectRef, Problem, WithProblems } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
+import { backendCaFilesOf } from '../../generate/nginx-conf/stream-backend-tls.ts'
 import {
   njsScriptFileName,
   renderStreamNginx,
@@ -17,7 +18,9 @@ import { headlessPassthroughBackends } from '../../generate/nginx-conf/stream-sc
 import { renderStreamTables, type StreamTables } from '../../generate/nginx-conf/stream-tables.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
+import { systemCaFile } from '../../read/model/gateway-values.ts'
 import type { Model } from '../../read/model/model.ts'
+import { type Certificate, type ConfigFile, keyPairFile } from '../../read/model/tls.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import type { StageContext } from './stage-parts.ts'
 
@@ -29,6 +32,8 @@ export interface WantedStreamConfig {
   /** Whether the HTTP nginx also reads some of the stream tables, for TLS passthrough to headless Services. */
   readonly hasHeadlessPassthrough: boolean
   readonly tables: StreamTables
+  /** The key pairs, CA bundles and DH parameters that `text` and `tables` refer to. */
+  readonly keyFiles: readonly ConfigFile[]
   /**
    * The model that `tables` was rendered from. `text` may still have listeners and backends that were removed from the
    * model.
@@ -57,8 +62,9 @@ export function addStreamStage(
     const { script } = streamNginx
     // Depend on the set of busy ports, so that this stage runs again when a port becomes free.
     graph.recordRead('busyPorts')
-    const { value: model, problems } = withoutBusyPorts(streamModel(), (port) => view.isPortBusy?.(port) ?? false)
-    outputs.putProblems(problems)
+    const free = withoutBusyPorts(streamModel(), (port) => view.isPortBusy?.(port) ?? false)
+    const { value: model, problems } = withoutUnloadableCas(free.value, streamNginx)
+    outputs.putProblems([...free.problems, ...problems])
     const hasStreams = model.stream.length + (model.gateway?.streams?.length ?? 0) > 0
     // Returns the known addresses of a DNS name, and registers it so that the daemon keeps resolving it.
     const resolve = (name: string): readonly string[] => {
@@ -83,10 +89,25 @@ export function addStreamStage(
           ? []
           : [[njsScriptFileName(script), script], ...renderStreamTables(model, resolve, headless)],
       ),
+      keyFiles: [
+        ...keyFilesOf(model, (id) => outputs.certificates.get(id)),
+        ...lastRendered.streams.flatMap(backendCaFilesOf),
+      ],
       model,
     })
   })
   return { stage, wanted }
+}
+
+function keyFilesOf(
+  { gateway, files, global }: Model,
+  certificateOf: (id: string) => Certificate | undefined,
+): readonly ConfigFile[] {
+  const ids = (gateway?.streams ?? []).flatMap(({ termination }) =>
+    [...Object.values(termination?.certificates ?? {}), termination?.clientCertificate ?? []].flat(),
+  )
+  const certificates = [...new Set(ids)].flatMap((id) => certificateOf(id) ?? [])
+  return [...certificates.map(keyPairFile), ...files.filter(({ name }) => name === global.dhParamFile)]
 }
 
 /** An nginx.conf, and the Gateways' streams that it was rendered from. */
@@ -128,10 +149,47 @@ function withRemovedStreamsRestored({ gateway }: Model, before: readonly Gateway
   for (const { own } of gateway?.passthrough ?? []) if (own !== undefined) byLocalPort.delete(own.localPort)
   for (const stream of gateway?.streams ?? []) {
     const hasBackend = stream.hosts.some(({ targets }) => targets.some(({ backend }) => backend))
-    const earlierHosts = byLocalPort.get(stream.localPort)?.hosts ?? []
-    byLocalPort.set(stream.localPort, hasBackend ? stream : { ...stream, hosts: earlierHosts })
+    const earlier = byLocalPort.get(stream.localPort)
+    if (earlier?.termination && canServeTlsModes(earlier.termination, stream)) {
+      // The earlier hosts keep their encrypting hops.
+      const hosts = [...earlier.hosts, ...stream.hosts]
+      byLocalPort.set(stream.localPort, { ...stream, hosts, termination: earlier.termination })
+    } else byLocalPort.set(stream.localPort, hasBackend ? stream : { ...stream, hosts: earlier?.hosts ?? [] })
   }
   return [...byLocalPort.values()]
+}
+
+/** Reports whether the servers that were rendered for a terminating port can also serve the listeners of `stream`. */
+function canServeTlsModes(
+  rendered: NonNullable<GatewayStream['termination']>,
+  { protocol, termination }: GatewayStream,
+): boolean {
+  if (termination === undefined) return protocol === 'TLS' && rendered.isMixed
+  return (
+    (rendered.isMixed || !termination.isMixed) &&
+    (rendered.hasSeveralCertificates || !termination.hasSeveralCertificates) &&
+    Boolean(rendered.clientCertificate) === Boolean(termination.clientCertificate)
+  )
+}
+
+/** Removes the backends whose BackendTLSPolicy has a CA bundle that nginx cannot load, and returns a problem for each. */
+function withoutUnloadableCas(model: Model, { canLoadCaBundle = () => true }: StreamNginxOptions): WithProblems<Model> {
+  const problems = new Map<object, Problem>()
+  const checkHost = (host: GatewayStream['hosts'][number]): GatewayStream['hosts'][number] => {
+    const { route: object, isTerminated } = host
+    if (!isTerminated || object === undefined) return host
+    const targets = host.targets.map((target) => {
+      const { weight, backend, tls } = target
+      if (tls === undefined || canLoadCaBundle(tls.caFile ?? systemCaFile)) return target
+      const message = `nginx cannot load the CA certificates of the BackendTLSPolicy for Service ${backend?.service.name}`
+      const fallback = 'connections to that Service are closed'
+      problems.set(target, { code: 'NGX_STREAM', severity: 'error', object, path: '', message, fallback })
+      return { weight }
+    })
+    return { ...host, targets }
+  }
+  const streams = (model.gateway?.streams ?? []).map((stream) => ({ ...stream, hosts: stream.hosts.map(checkHost) }))
+  return { value: withGatewayStreams(model, streams), problems: [...problems.values()] }
 }
 
 /** Removes the streams whose port nginx cannot open, and returns a problem for each. `port` is like `TCP 9000`. */

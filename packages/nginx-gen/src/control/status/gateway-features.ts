@@ -35,7 +35,9 @@ export function supportedGatewayFeatures({ options, settings }: Model): readonly
           'Gateway',
           'Port8080 Infrastructure FrontendClientCertificateValidation FrontendClientCertificateValidationInsecureFallback',
         )),
-    ...(serviceType === undefined ? [] : ['TLSRoute', 'TCPRoute', 'UDPRoute']),
+    ...(serviceType === undefined
+      ? []
+      : ['TLSRoute', 'TLSRouteModeTerminate', 'TLSRouteModeMixed', 'TCPRoute', 'UDPRoute']),
     ...(serviceType === 'LoadBalancer' ? ['GatewayStaticAddresses'] : []),
   ]
 }

@@ -5,12 +5,16 @@ import { type ConfigNode, directive, interpolated } from '../../language/syntax/
 import { defaultWorkerConnections } from '../../read/config-map/workers.ts'
 import type { Model } from '../../read/model/model.ts'
 import { listenAddresses } from './listeners.ts'
+import { encryptingHopsOf } from './stream-backend-tls.ts'
 
 /**
  * The connection slots that a worker of the TCP/UDP nginx uses even without TCP or UDP ports: one each for three
  * listening sockets of its own, the channel to the master process, the resolver and a timer.
  */
 const fixedConnections = 6
+
+/** The highest value that `limit_conn` accepts. */
+const maxSessions = 65_535
 
 /**
  * Returns the configured value of `worker_connections`. A result of 0 means that `defaultWorkerConnections` applies,
@@ -34,10 +38,15 @@ export function workerConnectionsOf({ settings, options }: Model): number {
  */
 export function streamWorkerConnectionsOf(model: Model): number {
   const configMapPorts = model.stream.length
-  const gatewayPorts = model.gateway?.streams?.length ?? 0
-  const listeningSockets = (configMapPorts + gatewayPorts) * listenAddresses(model).length
-  const reserved = listeningSockets + fixedConnections
-  return (workerConnectionsOf(model) || defaultWorkerConnections) + 2 * reserved
+  const streams = model.gateway?.streams ?? []
+  const listeningSockets = (configMapPorts + streams.length) * listenAddresses(model).length
+  const mixedPorts = streams.filter(({ termination }) => termination?.isMixed).length
+  const encryptingHops = streams.reduce((sum, stream) => sum + encryptingHopsOf(stream).size, 0)
+  const reserved = listeningSockets + 2 * mixedPorts + encryptingHops + fixedConnections
+  const configured = workerConnectionsOf(model) || defaultWorkerConnections
+  // Each hop over a Unix socket takes two more connections for a session, which the budgets do not count.
+  const hopsPerSession = Number(mixedPorts > 0) + Number(encryptingHops > 0)
+  return configured + hopsPerSession * Math.min(configured, 2 * maxSessions) + 2 * reserved
 }
 
 /**
@@ -64,8 +73,8 @@ export function renderSessionZones(): readonly ConfigNode[] {
  */
 export function renderSessionLimits(isUdp: boolean, model: Model, isStreamOnly: boolean): readonly ConfigNode[] {
   const connections = workerConnectionsOf(model) || defaultWorkerConnections
-  // A session uses two connections (client and backend), and `limit_conn` accepts at most 65,535.
-  const sessions = Math.min(connections / 2, 65_535)
+  // A session uses two connections (client and backend).
+  const sessions = Math.min(connections / 2, maxSessions)
   const limit = (zone: string, share: number): ConfigNode => directive('limit_conn', zone, Math.ceil(sessions * share))
   return [
     limit('stream_sessions', isStreamOnly ? 7 / 8 : 3 / 4),

@@ -17,8 +17,12 @@ import { renderRecordingProxyPass } from './passthrough-sessions.ts'
 import type { ConfigPaths } from './paths.ts'
 import { gatewayAddressSource, renderPassthroughProxyBind } from './real-ip.ts'
 import { backendTableName, renderHeadlessProxyPass } from './stream-script.ts'
-import { type PassTarget, renderVariableProxyPass, renderWeightedTargets } from './stream-target.ts'
-import { escapeMapKey } from './variables.ts'
+import {
+  type PassTarget,
+  renderServerNameMap,
+  renderVariableProxyPass,
+  renderWeightedTargets,
+} from './stream-target.ts'
 
 /**
  * The TCP keepalive parameter of a first hop's `listen`. A first hop keeps a half-closed connection for days, so it
@@ -96,7 +100,12 @@ function renderFirstHop(
     directive('proxy_timeout', '7d'),
     recordedPass.pass,
   ]
-  return [renderSniMap(variable, targets), ...hopBind.stream, ...recordedPass.stream, block('server', [], server)]
+  return [
+    renderServerNameMap('$ssl_preread_server_name', variable, targets),
+    ...hopBind.stream,
+    ...recordedPass.stream,
+    block('server', [], server),
+  ]
 }
 
 function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
@@ -122,7 +131,11 @@ function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: C
   ]
   return [
     ...choices.flatMap(({ nodes }) => nodes),
-    renderSniMap(variable, new Map(choices.map(({ hostname, value }) => [hostname, value]))),
+    renderServerNameMap(
+      '$ssl_preread_server_name',
+      variable,
+      new Map(choices.map(({ hostname, value }) => [hostname, value])),
+    ),
     block('server', [], server),
   ]
 }
@@ -149,9 +162,4 @@ function renderHeadlessHop(
     ...renderHeadlessProxyPass(backend, options),
   ]
   return { address, definingBlock: block('server', [], server) }
-}
-
-function renderSniMap(variable: string, values: ReadonlyMap<string, Argument>): ConfigNode {
-  const entries = [...values].map(([name, value]) => directive(name === '*' ? 'default' : escapeMapKey(name), value))
-  return block('map', ['$ssl_preread_server_name', variable], [directive('hostnames'), ...entries])
 }

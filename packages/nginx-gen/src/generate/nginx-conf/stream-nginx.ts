@@ -10,6 +10,7 @@ import { parseConfig } from '../../language/syntax/parse.ts'
 import { renderLuaStreamSessionWatch } from '../../read/annotations/lua-setup.ts'
 import { tracksOpenSessions } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
+import type { ConfigFile } from '../../read/model/tls.ts'
 import { streamWorkerConnectionsOf } from './connections.ts'
 import type { ConfigPaths } from './paths.ts'
 import { renderMainAndEvents } from './render.ts'
@@ -27,7 +28,7 @@ import { renderTempPaths } from './temp-paths.ts'
 export interface StreamNginxOptions {
   /**
    * The run directory. Its `control/` contains the status socket, and its `tables/` contains the njs script and the
-   * data that the script reads.
+   * data that the script reads. `keys/` contains the key pairs, and `hops/` the sockets of inner servers.
    */
   readonly directory: string
   /**
@@ -35,6 +36,8 @@ export interface StreamNginxOptions {
    * script, endpoints are written into the configuration, and every endpoint change needs a reload.
    */
   readonly script: string | undefined
+  /** Reports whether OpenSSL can load a CA bundle, given as a generated file or a path. By default, it can load all. */
+  readonly canLoadCaBundle?: (bundle: ConfigFile | string) => boolean
 }
 
 /**
@@ -53,6 +56,7 @@ const maxAutomaticWorkers = 4
 export function renderStreamNginx(model: Model, paths: ConfigPaths, environment: StreamNginxOptions): ConfigTree {
   const { directory, script } = environment
   const tables = `${directory}/tables`
+  const ownPaths = { ...paths, filesDir: `${directory}/keys`, streamDir: `${directory}/hops` }
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, maxAutomaticWorkers) }
   const settings = { ...model.settings, 'max-worker-connections': streamWorkerConnectionsOf(model) }
@@ -86,7 +90,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
             )
           : []),
         ...(hasNjs || hostnameCount === 0 ? [] : renderMapSizes(hostnameCount)),
-        ...renderStreamServers(model, paths, { isStreamOnly: true, usesNjsScript: hasNjs }),
+        ...renderStreamServers(model, ownPaths, { isStreamOnly: true, usesNjsScript: hasNjs }),
         ...renderSnippetDirectives(model),
       ],
     ),

@@ -11,6 +11,10 @@
 //   session, so that it can be closed if a later configuration denies it. Ports from the TCP and UDP ConfigMaps have
 //   no ORIGIN.
 // - `tcp-5432.ranges`: the source ranges that are allowed and denied (see stream-range-rows.ts).
+// - `tcp-5432.tls`: like `tcp-5432`, for the connections whose TLS nginx terminates. As the files are separate, a
+//   listener that changes its mode is never served in the old one while the reload is pending.
+// - `tcp-5432.certificates`: sorted rows of `HOSTNAME-HASH FILE FILE` (see stream-tls.ts).
+// - `tcp-5432.client`: one such row, with the Gateway's client certificate for backends.
 
 import { joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -21,10 +25,13 @@ import type { Model } from '../../read/model/model.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { printOwnerAndServices } from '../../read/model/session.ts'
 import type { StreamBackend, StreamTarget } from '../../read/model/stream.ts'
-import { effectiveSourceRanges, servedStreamHosts } from './gateway-streams.ts'
+import { keyPairFileName } from '../../read/model/tls.ts'
+import { effectiveSourceRanges, type StreamServerKind, servedStreamHosts } from './gateway-streams.ts'
+import { encryptingHopName } from './stream-backend-tls.ts'
 import { withFailoverTargets } from './stream-failover.ts'
 import { buildRangeRows } from './stream-range-rows.ts'
 import { backendTableName } from './stream-script.ts'
+import { certificateFilesByName } from './stream-tls.ts'
 
 /** Maps file names to contents. A backend's file comes before the files of the ports that refer to it. */
 export type StreamTables = ReadonlyMap<string, string>
@@ -83,14 +90,31 @@ export function renderStreamTables(
     return { weight, backendFile: name, originFile: hashText(text) }
   }
   for (const stream of model.gateway?.streams ?? []) {
-    const rows = servedStreamHosts(stream, model).flatMap(({ hostname, route, targets }) => {
-      const targetFiles = targets.map((target) => addTarget(route, target))
-      return buildWeightedRows(hostname, targetFiles)
-    })
+    const rowsOf = (kind: StreamServerKind): string[] =>
+      servedStreamHosts(stream, model, kind).flatMap(({ hostname, route, targets }) => {
+        const targetFiles = targets.map((target) => {
+          const files = addTarget(route, target)
+          const hop = kind === 'tls' ? encryptingHopName(stream, target) : undefined
+          if (hop === undefined || files.backendFile === '') return files
+          // The hop's upstream is the only endpoint. Until nginx has loaded it, connections are closed.
+          tables.set(hop, printRows([hop]))
+          return { ...files, backendFile: hop }
+        })
+        return buildWeightedRows(hostname, targetFiles)
+      })
     const transport = stream.protocol === 'UDP' ? 'udp' : 'tcp'
     const portFile = `${transport}-${stream.localPort}`
     tables.set(`${portFile}.ranges`, printRows(buildRangeRows(effectiveSourceRanges(stream, model))))
-    tables.set(portFile, printRows(rows.sort()))
+    tables.set(portFile, printRows(rowsOf('raw').sort()))
+    if (stream.termination === undefined) continue
+    const certificateRows = [...certificateFilesByName(stream)].map(([name, files]) =>
+      [hashText(name), ...files].join(' '),
+    )
+    tables.set(`${portFile}.certificates`, printRows(certificateRows.sort()))
+    const { clientCertificate } = stream.termination
+    if (clientCertificate)
+      tables.set(`${portFile}.client`, printRows([`${hashText('*')} ${keyPairFileName(clientCertificate)}`]))
+    tables.set(`${portFile}.tls`, printRows(rowsOf('tls').sort()))
   }
   // nginx.conf refers to these files directly, so a backend without endpoints needs an empty file.
   for (const backend of headlessBackends) {

@@ -5,6 +5,7 @@
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import {
+  type Argument,
   block,
   type ConfigNode,
   directive,
@@ -16,6 +17,7 @@ import { encodeDestinationName, renderDestinationResolver } from '../../read/des
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { StreamTarget } from '../../read/model/stream.ts'
+import { escapeMapKey } from './variables.ts'
 
 /** The name of the upstream that closes connections. It appears in nginx's "no live upstreams" log message. */
 const closingUpstreamName = 'no-endpoints'
@@ -28,6 +30,12 @@ export interface StreamMode {
   readonly isStreamOnly: boolean
   /** Whether an njs (nginx JavaScript) script picks the targets, instead of their being written into nginx.conf. */
   readonly usesNjsScript: boolean
+}
+
+/** Some directives of a stream `server`, and the `nodes` that they need in the `stream` block. */
+export interface StreamServerPart {
+  readonly nodes: readonly ConfigNode[]
+  readonly server: readonly ConfigNode[]
 }
 
 /**
@@ -93,6 +101,16 @@ export function renderWeightedTargets(
   // The variable is named after a hash of `shares`, so equal splits get the same name.
   const variable = `$split_${hashText(JSON.stringify(shares)).slice(0, 24)}`
   return { value: interpolated(variable), nodes: [...upstreams, renderSplit(variable, shares)] }
+}
+
+/** Renders a `map` from the server name in `source` to `variable`. The name `*` is the default. */
+export function renderServerNameMap(
+  source: '$ssl_preread_server_name' | '$ssl_server_name',
+  variable: string,
+  values: ReadonlyMap<string, Argument>,
+): ConfigNode {
+  const entries = [...values].map(([name, value]) => directive(name === '*' ? 'default' : escapeMapKey(name), value))
+  return block('map', [source, variable], [directive('hostnames'), ...entries])
 }
 
 /** Renders a `split_clients` block that sets `variable` to one of the addresses, in proportion to their weights. */

@@ -94,7 +94,7 @@ export function renderStreamServers(model: Model, paths: ConfigPaths, mode: Stre
     ...withUpstreams.map((service) => renderUpstream(upstreamName(service), service.endpoints)),
     ...uniqueNodes([
       ...model.stream.map((service) => renderConfigMapPortServer(service, model, paths, mode)),
-      ...streams.flatMap((stream) => renderGatewayStream(stream, model, mode)),
+      ...streams.flatMap((stream) => renderGatewayStream(stream, model, paths, mode)),
     ]),
   ]
 }

@@ -70,7 +70,7 @@ const faults = [
   ['a reference to another kind', withRefs({ name: 'good', kind: 'ConfigMap' })],
   ['no certificateRefs', withRefs()],
   ['HTTPS in the mode Passthrough', { ...https('good'), tls: tls.tls }],
-  ['TLS in the mode Terminate', { ...https('good'), protocol: 'TLS' }],
+  ['TLS in the mode Terminate and a missing Secret', { ...https('absent'), protocol: 'TLS' }],
   ['an unknown protocol', { ...https('good'), protocol: 'example.org/QUIC' }],
   ['filters', { ...https('good'), filters: {} }],
   ['TLS with filters', { ...tls, filters: {} }],
@@ -194,5 +194,50 @@ describe('the status of a listener', () => {
     expect(statusOf(cluster)).toEqual(sound)
     expect(statusOf(cluster.put(pair('shop/good', pem.otherKey)))).toEqual(['False', 'InvalidCertificateRef', true])
     expect(statusOf(cluster.put(pair('shop/good')))).toEqual(sound)
+  })
+})
+
+describe('a TLS listener in the mode Terminate', () => {
+  const terminating = { ...https('good'), protocol: 'TLS', hostname: host }
+  const wildcard = { ...https('good'), hostname: '*.own.example' }
+  const edge = (...listeners) => gateway('shop/edge', listeners)
+  const withSet = (own, later) => [
+    withSpec(edge(own), { allowedListeners: { namespaces: { from: 'Same' } } }),
+    {
+      ...edge(),
+      kind: 'ListenerSet',
+      spec: { parentRef: { name: 'edge' }, listeners: [{ name: 'later', ...later }] },
+    },
+  ]
+  const exempt = { tls: { frontend: { default: { validation }, perPort: [{ port: 443, tls: {} }] } } }
+  const outcomes = (objects, flags) => {
+    const { resolution } = new SimulatedCluster([...common, ...objects], flags).updatePipeline().model().gateway
+    return resolution.gateways[0].listeners.map(({ fault, supportedKinds }) => fault?.message ?? supportedKinds.join())
+  }
+  const http = 'HTTPRoute,GRPCRoute'
+  const conflict = expect.stringContaining('cannot share port 443')
+
+  it.each([
+    ['serves only TLSRoutes', [edge(terminating)], ['TLSRoute']],
+    ['is rejected beside HTTPS', [edge(terminating, wildcard)], [conflict, http]],
+    ['is accepted with HTTPS on another port', [edge(terminating, { ...wildcard, port: 8443 })], ['TLSRoute', http]],
+    ["is rejected in a ListenerSet on the Gateway's HTTPS port", withSet(wildcard, terminating), [http, conflict]],
+    ['keeps its port against HTTPS in a ListenerSet', withSet(terminating, wildcard), ['TLSRoute', conflict]],
+    [
+      'is rejected if the Gateway validates clients',
+      [withSpec(edge(terminating), withoutCa)],
+      [expect.stringContaining('client certificates')],
+    ],
+    [
+      'is accepted on a port that is exempt from client validation',
+      [withSpec(edge(terminating), exempt)],
+      ['TLSRoute'],
+    ],
+  ])('%s', (_, objects, expected) => {
+    expect(outcomes(objects, ownAddress)).toEqual(expected)
+  })
+
+  it('is rejected on the shared address', () => {
+    expect(outcomes([edge(terminating)], {})).toEqual([expect.stringContaining('needs --gateway-service-type')])
   })
 })

@@ -11,6 +11,7 @@ import {
   literal,
 } from '../../language/syntax/node.ts'
 import { renderLuaBalancer } from '../../read/annotations/lua-directives.ts'
+import { systemCaFile } from '../../read/model/gateway-values.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { renderKeepalive } from '../nginx-conf/upstreams.ts'
 
@@ -51,7 +52,7 @@ export function renderBackendTls(
     // Allows chains with several intermediate certificates. nginx's default depth is 1.
     ssl('verify_depth', 5),
     // Without a CA bundle, the policy asks for the system's certificate authorities.
-    ssl('trusted_certificate', literal(caFile === undefined ? '/etc/ssl/certs/ca-certificates.crt' : filePath(caFile))),
+    ssl('trusted_certificate', literal(caFile === undefined ? systemCaFile : filePath(caFile))),
     ssl('server_name', 'on'),
     ssl('name', literal(hostname)),
     ssl('protocols', 'TLSv1.2', 'TLSv1.3'),

@@ -15,6 +15,9 @@ export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = memoi
   },
 )
 
+/** The CAs of a BackendTLSPolicy with `wellKnownCACertificates: System`. */
+export const systemCaFile = '/etc/ssl/certs/ca-certificates.crt'
+
 /** Anchors a route's regex for PCRE, so that it must match the whole value. */
 export function anchorRegex(pattern: string): string {
   // Move a leading `(?i)` (ignore case) before the anchor, once. The migration tool ingress2gateway repeats it for a

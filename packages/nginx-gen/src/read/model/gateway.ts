@@ -123,7 +123,20 @@ export interface GatewayStream {
     readonly hostname: string
     readonly route?: ObjectRef
     readonly targets: readonly StreamTarget[]
+    /** True if the name belongs to a TLS listener in the mode `Terminate`. */
+    readonly isTerminated?: boolean
   }[]
+  /** Set if the port has a TLS listener in the mode `Terminate`. */
+  readonly termination?: {
+    /** Whether the port also has a listener in the mode `Passthrough`. */
+    readonly isMixed: boolean
+    /** Whether a listener has several `certificateRefs`, and so may offer two key types for one name. */
+    readonly hasSeveralCertificates: boolean
+    /** The certificate ids by server name, one for each key type. A name without any fails the handshake. */
+    readonly certificates: { readonly [hostname: string]: readonly string[] }
+    /** The id of the certificate to present to backends that have a BackendTLSPolicy. */
+    readonly clientCertificate: string | undefined
+  }
 }
 
 /** The TLS listeners of one Gateway on an HTTPS port. */

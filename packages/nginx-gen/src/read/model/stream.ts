@@ -3,6 +3,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendEndpoint } from './backend.ts'
+import type { ConfigFile } from './tls.ts'
 
 /**
  * One port that the `tcp-services` or `udp-services` ConfigMap exposes. nginx listens on `port`, and forwards to
@@ -29,6 +30,8 @@ export interface StreamService {
 export interface StreamTarget {
   readonly weight: number
   readonly backend?: StreamBackend
+  /** The BackendTLSPolicy, which applies only to terminated connections. Without `caFile`, the system's CAs are used. */
+  readonly tls?: { readonly hostname: string; readonly caFile: ConfigFile | undefined }
 }
 
 /** A Service port that receives TCP or UDP traffic. */

@@ -43,6 +43,13 @@ export interface ConfigFile {
   readonly isSecret: boolean
 }
 
+export const keyPairFileName = (certificateId: string): string => `pair-${certificateId}.pem`
+
+/** Returns the file that contains a certificate chain and its key. */
+export function keyPairFile({ id, certificate, key }: Certificate): ConfigFile {
+  return { name: keyPairFileName(id), content: `${certificate.trim()}\n${key.trim()}\n`, isSecret: true }
+}
+
 /** A file for the controller to write to disk. It is like a `ConfigFile`, but its content may not be available yet. */
 export interface NamedFile {
   readonly name: string

@@ -1,4 +1,4 @@
-// Chooses the certificates that an HTTPS port of a Gateway presents for each server name (SNI), for gateway-ports.ts.
+// Chooses the certificates that an HTTPS or TLS port of a Gateway presents for each server name (SNI).
 // The `facts` of a certificate are its parsed fields, such as its DNS names.
 
 import { deepEqual, groupBy, type Secret } from '@kubewire/kube-model'
@@ -14,7 +14,7 @@ import type { Certificate } from '../model/tls.ts'
  * @param addCertificate - adds the certificate of a Secret to the model, and returns it
  */
 export function certificatesByName(
-  listeners: readonly ResolvedListener[],
+  listeners: readonly Pick<ResolvedListener, 'hostname' | 'certificates'>[],
   addCertificate: (secret: Secret) => Certificate,
 ): Pick<GatewayPort, 'certificates' | 'moreCertificates'> {
   const hostnames = new Set(listeners.map(({ hostname }) => hostname))

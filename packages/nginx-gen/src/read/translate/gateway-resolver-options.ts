@@ -67,7 +67,10 @@ export function buildResolverOptions(
     retryCodes: retryableStatusCodes,
     // nginx supports TLS, TCP and UDP listeners, TLS and HTTPS listeners on one port, and the ExternalAuth filter.
     servesStreams: true,
+    terminatesTls: true,
+    terminatedRouteKinds: ['TLSRoute'],
     mixesTlsAndHttps: true,
+    mixesTerminatedTlsAndHttps: false,
     asksExternalAuth: true,
     checkParameters: (gatewayClass, gateway) => parametersError(context, ingressReader, gatewayClass, gateway),
     // `copies` is the number of listener and hostname pairs to which the route attaches.

@@ -12,7 +12,7 @@ import { extensionRefKey } from '../model/gateway-keys.ts'
 import { caBundleFile } from '../model/gateway-values.ts'
 import type { FeatureValues } from '../model/location.ts'
 import type { Model } from '../model/model.ts'
-import type { Certificate, ConfigFile } from '../model/tls.ts'
+import { type Certificate, type ConfigFile, keyPairFile } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
 import { buildRouteBackend } from './gateway-backends.ts'
 import type { ExtensionRefCache } from './gateway-extensions.ts'
@@ -80,10 +80,9 @@ export class GatewayResourceCollector implements PortResourceCollector {
   }
 
   addKeyPairFile(secret: Secret): string {
-    const { id, certificate, key } = readTlsSecret(this.#context, secret) as Certificate
-    const name = `pair-${id}.pem`
-    this.#recordLoaded([secret], [{ name, content: `${certificate.trim()}\n${key.trim()}\n`, isSecret: true }])
-    return name
+    const file = keyPairFile(readTlsSecret(this.#context, secret) as Certificate)
+    this.#recordLoaded([secret], [file])
+    return file.name
   }
 
   addPolicy(gateway: Gateway): GatewayPolicy | undefined {

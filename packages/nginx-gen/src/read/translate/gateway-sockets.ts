@@ -20,7 +20,7 @@ import {
   type ResolvedGateway,
   type ResolvedListener,
 } from '@kubewire/kube-model/gateway'
-import { isStreamListener, perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
+import { isStreamListener, isTerminatingTlsListener, perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { type GatewayOptions, gatewayPortRange, portsConfigMapOf, sharesAddress } from '../flags/gateway-options.ts'
 
@@ -32,6 +32,12 @@ export function listenerSocketOrError(
   listener: Listener,
 ): string | Fault {
   if (!sharesAddress(gatewayOptions, gateway)) return perGatewaySocket(gateway, listener)
+  if (isTerminatingTlsListener(listener))
+    return {
+      reason: 'UnsupportedValue',
+      message:
+        'on the address shared with Ingresses, tls.mode of a TLS listener must be Passthrough; Terminate needs --gateway-service-type',
+    }
   if (listener.protocol === 'TLS' && [443, options.httpsPort].includes(listener.port)) {
     const prefix = 'on the address shared with Ingresses, a TLS listener needs'
     if (!options.sslPassthrough) return { reason: 'PortUnavailable', message: `${prefix} --enable-ssl-passthrough` }

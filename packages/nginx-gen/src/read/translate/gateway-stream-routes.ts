@@ -33,7 +33,8 @@ export function chooseRoutesByServerName(
   const namesOnPort = new Set([...listenerNames, ...httpsHostnames])
   const mostSpecificListenerName = (name: string): string | undefined =>
     coveringHostnames(name).find((covering) => namesOnPort.has(covering))
-  for (const listener of listeners) {
+  // An accepted listener without a usable certificate keeps its names, but serves no route.
+  for (const listener of listeners.filter(({ fault }) => fault === undefined)) {
     const hostname = hostnameOf(listener)
     for (const { route, name } of rankedRouteNames(listener, routesOf)) {
       // `servedHostnames` intersects the route's hostname with the listener's.
@@ -65,7 +66,7 @@ function rankedRouteNames(
  * Returns the hostnames of the rejected listeners on a TLS port, except `*` and those of HTTPS listeners. They stay
  * reserved, so that a less specific listener does not receive their connections.
  */
-function reservedNames(
+export function reservedNames(
   { gateway, acceptedListeners }: AssignedSocket,
   httpsHostnames: readonly string[],
 ): readonly string[] {

@@ -7,27 +7,32 @@
 // TLS listeners on an HTTPS port form a second socket, the "passthrough", named like `shop/edge:443/TLS`. It gets every
 // connection first, and forwards those for HTTPS listeners to the HTTPS socket.
 
-import { compareText, parseIp, refOf } from '@kubewire/kube-model'
-import type {
-  Fault,
-  Gateway,
-  Listener,
-  ResolvedGateway,
-  ResolvedRoute,
-  ServiceBackend,
+import { compareText, parseIp, refOf, type Secret } from '@kubewire/kube-model'
+import {
+  type BackendTls,
+  type Fault,
+  frontendValidation,
+  type Gateway,
+  type Listener,
+  type ResolvedGateway,
+  type ResolvedRoute,
+  type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
-import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
+import { isStreamListener, isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
 import { sourceRanges } from '../annotations/source-ranges.ts'
 import type { GatewayOptions } from '../flags/gateway-options.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { GatewayPassthrough, GatewayStream } from '../model/gateway.ts'
+import { caBundleFile } from '../model/gateway-values.ts'
 import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { StreamBackend, StreamTarget } from '../model/stream.ts'
+import type { Certificate } from '../model/tls.ts'
 import { collectReadyEndpoints, type EndpointSliceLookup } from './endpoints.ts'
 import { readParametersOrEmpty } from './gateway-parameters.ts'
 import { readPolicyIfValid, requiresAuthentication } from './gateway-policy.ts'
 import { type AssignedSocket, assignSocketPorts, passthroughSocket } from './gateway-sockets.ts'
 import { chooseRoutesByServerName, type ListenerRouteLookup } from './gateway-stream-routes.ts'
+import { withTermination } from './gateway-termination.ts'
 import type { TranslationBase } from './model-parts.ts'
 import { buildStreamBackend } from './stream-backend.ts'
 
@@ -41,6 +46,12 @@ export function streamListenerError(
   listener: Listener,
 ): Fault | undefined {
   if (!isStreamListener(listener)) return undefined
+  // The API defines this validation for HTTPS only, but ignoring it would admit clients without a certificate.
+  if (isTerminatingTlsListener(listener) && frontendValidation(gateway, { ...listener, protocol: 'HTTPS' }))
+    return {
+      reason: 'UnsupportedValue',
+      message: `a TLS listener cannot validate client certificates; to serve it without, exempt port ${listener.port} in spec.tls.frontend.perPort`,
+    }
   const { policy } = readPolicyIfValid(context, ingressReader, gateway) ?? {}
   if (policy === undefined || !requiresAuthentication(policy)) return undefined
   const message = `the authentication of ${policy.source} cannot be applied to a ${listener.protocol} listener`
@@ -53,6 +64,7 @@ export function buildGatewayStreams(
   base: StreamsBase,
   endpointSlicesOf: EndpointSliceLookup,
   routesOf: ListenerRouteLookup,
+  addCertificate: (secret: Secret) => Certificate,
 ): readonly GatewayStream[] {
   const { context } = base
   const streams: GatewayStream[] = []
@@ -64,10 +76,8 @@ export function buildGatewayStreams(
     const protocol = listener.protocol === 'UDP' ? 'UDP' : 'TCP'
     const backendOf = ({ service, port }: ServiceBackend): StreamBackend =>
       buildStreamBackend(service, port, protocol, endpointSlicesOf, context)
-    streams.push({
-      ...buildStreamPort(assignedSocket, base, chooseRoutesByServerName(assignedSocket, routesOf), backendOf),
-      localPort,
-    })
+    const port = buildStreamPort(assignedSocket, base, chooseRoutesByServerName(assignedSocket, routesOf), backendOf)
+    streams.push(withTermination({ ...port, localPort }, assignedSocket, addCertificate))
   }
   return streams
 }
@@ -157,7 +167,11 @@ function buildStreamPort(
   const targetsOf = memoizeByIdentity(({ rules }: ResolvedRoute): readonly StreamTarget[] =>
     rules
       .flatMap(({ targets }) => targets)
-      .map(({ weight, backend }) => ({ weight, ...(backend && { backend: backendOf(backend) }) })),
+      .map(({ weight, backend }) => ({
+        weight,
+        ...(backend && { backend: backendOf(backend) }),
+        ...(backend?.tls && { tls: buildTargetTls(backend.tls) }),
+      })),
   )
   const { policy } = readPolicyIfValid(context, ingressReader, gateway.object) ?? {}
   return {
@@ -174,4 +188,8 @@ function buildStreamPort(
         targets: route ? targetsOf(route) : [],
       })),
   }
+}
+
+function buildTargetTls({ hostname, caBundles }: BackendTls): NonNullable<StreamTarget['tls']> {
+  return { hostname, caFile: caBundles.length > 0 ? caBundleFile(caBundles) : undefined }
 }
