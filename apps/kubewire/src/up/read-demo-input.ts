@@ -3,8 +3,10 @@
 
 import { basename, dirname, relative, resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
+import { type KubeObject, keyOf } from '@kubewire/kube-model'
 import {
   chooseEnvironment,
+  controllerOptionsIn,
   createFileIndex,
   type Environment,
   type FileFlags,
@@ -32,7 +34,19 @@ export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'proble
   const files = [...createFileIndex(environment.config).findInputFiles(environment)]
   const hasManifests = files.some((file) => /\.(?:ya?ml|json)$/.test(file))
   if (!hasManifests && isDirectory(input.path)) return { objects: [], problems: [] }
-  return loadPaths(input.path, { ...input.helm, ...(input.env && { env: input.env }) }).input
+  const loaded = loadPaths(input.path, { ...input.helm, ...(input.env && { env: input.env }) }).input
+  return { ...loaded, objects: withControllerConfigMap(loaded.objects, environment) }
+}
+
+/** Renames the ConfigMap with the environment's controller settings to the one that the demo's ingress-ts watches. */
+function withControllerConfigMap(objects: readonly KubeObject[], environment: Environment): readonly KubeObject[] {
+  const findConfigMap = (key: string | undefined): KubeObject | undefined =>
+    objects.find((object) => object.kind === 'ConfigMap' && keyOf(object) === key)
+  const declared = findConfigMap(controllerOptionsIn(environment).configMap)
+  if (declared === undefined) return objects
+  const renamed = { ...declared, metadata: { namespace: 'ingress-nginx', name: 'ingress-nginx-controller' } }
+  const replaced = findConfigMap(keyOf(renamed))
+  return [...objects.filter((object) => object !== declared && object !== replaced), renamed]
 }
 
 /** Returns a digest of the input's source files, with which to detect that one has changed. */
