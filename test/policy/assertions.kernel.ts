@@ -84,7 +84,12 @@ describe.skipIf(whyNoNetns() !== undefined)('no untrue assertion passes', () => 
       { configMap: withHeader, site: { 'configuration-snippet': 'more_clear_headers X-Frame-Options;' } },
       200,
     ],
-    ['an allow list before a host without rules', { configMap: allowList }, 403, { host: 'alias.test' }],
+    [
+      'an allow list before a host without rules',
+      { configMap: allowList, hasWorkload: true },
+      403,
+      { host: 'alias.test' },
+    ],
     [
       'a sign-in page',
       {

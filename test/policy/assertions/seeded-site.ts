@@ -92,10 +92,12 @@ export function rulesOf({ site, api, canary, route: extension, isApiEmpty, hasTl
 
 /** Returns what describes the lab's controller in the files. */
 export function controllerOf({ configMap: data, hasWorkload }: SiteSettings) {
-  const edge = gateway('ingress', 'edge', [{ allowedRoutes: { namespaces: { from: 'All' } } }])
+  // Only the workload says that the Gateway shares the controller's address, and so what other hosts get there.
+  const hostname = hasWorkload ? undefined : 'route.test'
+  const edge = gateway('ingress', 'edge', [{ hostname, allowedRoutes: { namespaces: { from: 'All' } } }])
   if (!hasWorkload) return [edge, configMap('ingress', 'ingress-nginx-controller', data)]
   const labels = { app: 'controller' }
-  const args = ['/nginx-ingress-controller', '--configmap=$(POD_NAMESPACE)/settings']
+  const args = ['/nginx-ingress-controller', '--configmap=$(POD_NAMESPACE)/settings', '--shared-gateways=ingress/edge']
   const template = { metadata: { labels }, spec: { containers: [{ name: 'controller', image: 'controller', args }] } }
   const spec = { selector: { matchLabels: labels }, template }
   return [edge, configMap('ingress', 'settings', data), object('apps/v1 Deployment', 'ingress', 'controller', { spec })]

@@ -12,6 +12,7 @@ import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { findConfigMap } from './controller-config-map.ts'
 import type { ControllerOptions } from './controller-options.ts'
 import { controllerOptionsOfArgs } from './from-flags.ts'
+import { offlineGatewayOptions } from './gateway-options.ts'
 
 /**
  * Returns the options of the controller that serves the requested class, or else of the one with the class `nginx`, or
@@ -79,6 +80,8 @@ function readControllerArgs(object: KubeObject): readonly Partial<ControllerOpti
     const argv = [command, args].flat().map(String)
     if (!argv.some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg))) return []
     const namespace = object.metadata?.namespace || 'default'
-    return controllerOptionsOfArgs(argv.map((arg) => arg.replaceAll('$(POD_NAMESPACE)', namespace)))
+    const expanded = argv.map((arg) => arg.replaceAll('$(POD_NAMESPACE)', namespace))
+    const shared = /--shared-gateways[= ](\S+)/.exec(expanded.join(' '))?.[1]?.split(',')
+    return { ...controllerOptionsOfArgs(expanded), ...(shared && { gateway: { ...offlineGatewayOptions, shared } }) }
   })
 }
