@@ -100,10 +100,7 @@ function collectInputFiles(
     for (const file of filesAtOrBelow(path)) {
       files.add(file)
       if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
-      // A chart's dependency may be elsewhere in the repository.
-      if (basename(file) === 'Chart.yaml')
-        for (const dependency of findUnvendoredDependencies(dirname(file), root))
-          if (dependency.localChartPath !== undefined) addInputsAt(dependency.localChartPath)
+      for (const chart of localDependenciesOf(file, root)) addInputsAt(chart)
     }
   }
   for (const path of declaredPaths(environment)) addInputsAt(resolve(path))
@@ -121,6 +118,12 @@ function collectInputFiles(
     for (const path of resolveReleasePathRefs(pathRefs, root)) addInputsAt(path)
   }
   return files
+}
+
+/** For a Chart.yaml, returns the charts elsewhere in the repository that it depends on. */
+function localDependenciesOf(file: string, root: string): readonly string[] {
+  if (basename(file) !== 'Chart.yaml') return []
+  return findUnvendoredDependencies(dirname(file), root).flatMap(({ localChartPath }) => localChartPath ?? [])
 }
 
 const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)

@@ -148,6 +148,7 @@ function serviceRulesHop(
 }
 
 /** Returns a hop for a bad reply that the backends' own hops do not explain. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a flat list of causes, in order of precedence
 function diagnoseBadReply(evidence: ConnectionEvidence, { check, reply }: ProbeExchange): Hop | undefined {
   if (isSuccess(reply)) return undefined
   const { clientPath } = evidence.observations

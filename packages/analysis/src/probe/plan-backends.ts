@@ -59,8 +59,7 @@ export function planBackends(
   let loopback: Ip | undefined
   for (const step of steps) {
     if (step.stepName === 'route') routeStep = step.stepInput
-    if (step.stepName === 'address')
-      loopback = isLoopback(step.stepInput.ip) && step.stepInput.from.kind === 'pod' ? step.stepInput.ip : undefined
+    if (step.stepName === 'address') loopback = ownLoopback(step.stepInput)
     // Backends are taken from the NetworkPolicy steps. A step that checks only egress leads to a DNS Pod or a
     // controller, not to a backend.
     if (step.stepName !== 'policy' || step.stepInput.directions.join() === 'egress') continue
@@ -88,6 +87,10 @@ export function planBackends(
   // A path that ends at a Service without reaching an endpoint may have unready Pods to examine.
   const lastCall = steps.findLast((step) => step.stepName === 'service')?.stepInput
   return backends.size === 0 && lastCall ? planUnreadyBackend(context, request, lastCall) : [...backends.values()]
+}
+
+function ownLoopback({ from, ip }: StepInputs['address']): Ip | undefined {
+  return isLoopback(ip) && from.kind === 'pod' ? ip : undefined
 }
 
 /**

@@ -10,6 +10,7 @@ export interface Token extends DirectiveToken {
 }
 
 /** Splits a text into tokens. It never fails: an unclosed quote extends to the end of the text. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a lexer, with one branch for each kind of input
 export function lexCorefile(text: string, file: string): Token[] {
   const tokens: Token[] = []
   let value = ''

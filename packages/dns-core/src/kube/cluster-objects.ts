@@ -133,14 +133,11 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
   const addresses: EndpointAddress[] = []
   // The EndpointSlice API defines an absent `ready` condition as ready.
   const readyEndpoints = (slice.endpoints ?? []).filter((endpoint) => endpoint.conditions?.ready !== false)
-  // An address that appears twice gets the zone of the last endpoint that has one.
-  const zones = new Map<string, string>()
-  for (const { zone, addresses: endpointAddresses = [] } of readyEndpoints) {
-    if (zone === undefined) continue
-    for (const address of endpointAddresses) zones.set(address, foldName(zone))
-  }
+  const zones = zonesByAddress(keepsZones ? readyEndpoints : [])
   for (const endpoint of readyEndpoints) {
-    const targetName = endpoint.targetRef?.name ?? ''
+    const fullName = endpoint.targetRef?.name ?? ''
+    // COMPAT: a name over 63 bytes, the DNS label limit, is dropped (CoreDNS plugin/kubernetes/object/endpoint.go).
+    const targetName = fullName.length < 64 ? fullName : ''
     for (const address of endpoint.addresses ?? []) {
       const family = recordFamily(address)
       const isInvalidIp = family === 'name' && slice.addressType !== 'FQDN'
@@ -149,9 +146,8 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
         address,
         family,
         hostname: endpoint.hostname ?? '',
-        // COMPAT: a name over 63 bytes, the DNS label limit, is dropped (CoreDNS plugin/kubernetes/object/endpoint.go).
-        targetName: targetName.length < 64 ? targetName : '',
-        zone: keepsZones ? (zones.get(address) ?? '') : '',
+        targetName,
+        zone: zones.get(address) ?? '',
       })
     }
   }
@@ -169,6 +165,16 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
     ports: ports.length === 0 ? placeholderPorts : ports,
     version: slice.metadata?.resourceVersion ?? '',
   }
+}
+
+/** An address that appears twice gets the zone of the last endpoint that has one. */
+function zonesByAddress(endpoints: NonNullable<EndpointSlice['endpoints']>): ReadonlyMap<string, string> {
+  const zones = new Map<string, string>()
+  for (const { zone, addresses = [] } of endpoints) {
+    if (zone === undefined) continue
+    for (const address of addresses) zones.set(address, foldName(zone))
+  }
+  return zones
 }
 
 /** Extracts the DNS-relevant fields of a Pod. As in CoreDNS 1.15, only `status.podIPs` is read, not `status.podIP`. */

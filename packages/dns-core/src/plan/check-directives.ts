@@ -9,7 +9,7 @@ import type { Directive, DirectiveToken } from '../corefile/directive.ts'
 
 /** Checks all directives of one plugin in one server block, and returns the problems. */
 export function checkDirectives(definition: AnyPluginDefinition, directives: readonly Directive[]): Problem[] {
-  const { name, args, properties, isOnce, checksItself, unknownProperty } = definition
+  const { name, args, isOnce } = definition
   if (isOnce && directives.length > 1) {
     return [pluginProblem(name, 'this plugin can only be used once per Server Block')]
   }
@@ -20,25 +20,34 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
       problems.push(pluginProblem(name, "Unexpected token '{', expecting argument", directive.name))
       continue
     }
-    // Skip a block whose lines are not properties, as in `hosts`, or which the plugin validates with its own messages.
-    if (properties === undefined || checksItself) continue
-    const unknownPropertyProblem = (propertyToken: DirectiveToken): Problem => {
-      const hint = nearestWord(propertyToken.text, Object.keys(properties))
-      // A plugin may have its own message, with `%` for the name. A replacer function keeps `$` in the name literal.
-      const text = (unknownProperty ?? "unknown property '%'").replace('%', () => propertyToken.text)
-      return pluginProblem(name, `${text}${hintText(hint)}`, propertyToken)
+    problems.push(...propertyProblems(definition, directive))
+  }
+  return problems
+}
+
+function propertyProblems(
+  { name, properties, checksItself, unknownProperty }: AnyPluginDefinition,
+  directive: Directive,
+): Problem[] {
+  // Skip a block whose lines are not properties, as in `hosts`, or which the plugin validates with its own messages.
+  if (properties === undefined || checksItself) return []
+  const problems: Problem[] = []
+  const unknownPropertyProblem = (propertyToken: DirectiveToken): Problem => {
+    const hint = nearestWord(propertyToken.text, Object.keys(properties))
+    // A plugin may have its own message, with `%` for the name. A replacer function keeps `$` in the name literal.
+    const text = (unknownProperty ?? "unknown property '%'").replace('%', () => propertyToken.text)
+    return pluginProblem(name, `${text}${hintText(hint)}`, propertyToken)
+  }
+  for (const line of directive.block ?? []) {
+    const spec = Object.hasOwn(properties, line.name.text) ? properties[line.name.text] : undefined
+    if (spec === undefined) {
+      problems.push(unknownPropertyProblem(line.name))
+      continue
     }
-    for (const line of directive.block ?? []) {
-      const spec = Object.hasOwn(properties, line.name.text) ? properties[line.name.text] : undefined
-      if (spec === undefined) {
-        problems.push(unknownPropertyProblem(line.name))
-        continue
-      }
-      // For some properties, CoreDNS reads a surplus argument as the name of the next property, and reports it unknown.
-      const extraArgument = (spec.readsExtraArgumentAsProperty ?? spec.readsOn) ? line.args[spec.max] : undefined
-      if (extraArgument !== undefined) problems.push(unknownPropertyProblem(extraArgument))
-      else problems.push(...argumentCountProblems(name, line, spec))
-    }
+    // For some properties, CoreDNS reads a surplus argument as the name of the next property, and reports it unknown.
+    const extraArgument = (spec.readsExtraArgumentAsProperty ?? spec.readsOn) ? line.args[spec.max] : undefined
+    if (extraArgument !== undefined) problems.push(unknownPropertyProblem(extraArgument))
+    else problems.push(...argumentCountProblems(name, line, spec))
   }
   return problems
 }

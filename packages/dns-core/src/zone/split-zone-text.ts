@@ -46,6 +46,7 @@ export interface SplitZoneText {
  * Splits a text into logical lines. An unclosed quote or parenthesis extends to the end of the text. Splitting stops
  * before a line with a stray `)`. The messages for unbalanced parentheses are those of miekg/dns (scan.go).
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a lexer, with one branch for each kind of input
 export function splitZoneText(whole: string): SplitZoneText {
   const text = whole.replace(/^\ufeff/, '')
   const lines: ZoneLine[] = []

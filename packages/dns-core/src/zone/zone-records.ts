@@ -53,6 +53,7 @@ export function readZoneRecords(text: string, fileName: string, origin: Name, re
 }
 
 /** Reads the records of a zone file, of an included file, or of the lines that a `$GENERATE` produced. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: the directives share the origin, TTL and owner
 function readText(text: string, state: ParserState, readFile: ReadZoneFile): ZoneRecords {
   const { fileName, counts } = state
   // Estimate the output of all `$GENERATE` directives first, so that an oversized text is rejected before it expands.

@@ -16,6 +16,7 @@ interface OpenContainer {
 }
 
 /** Returns the paths of the duplicate keys, such as `spec.ports[1].name`. `text` must be valid JSON. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a lexer, with one branch for each kind of input
 export function findDuplicateFields(text: string): string[] {
   const duplicatePaths: string[] = []
   const openContainers: OpenContainer[] = []

@@ -1,6 +1,6 @@
 // Looks up the Service or Pod that has an IP address, so that the web UI's diagrams can link to it.
 
-import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
+import type { ClusterSnapshot, Endpoint, EndpointSlice, ObjectRef } from '@kubewire/kube-model'
 import { joinHostPort, refOf, serviceNameLabel } from '@kubewire/kube-model'
 import type { AssumedPod } from '@kubewire/kube-model/infer'
 
@@ -61,16 +61,19 @@ function objectsByAddress(snapshot: ClusterSnapshot): ReadonlyMap<string, readon
   }
   for (const pod of snapshot.pods) add(pod.status?.podIP, refOf(pod, 'Pod'))
   for (const slice of snapshot.endpointSlices) {
-    const { namespace, labels } = slice.metadata ?? {}
-    const inNamespace = namespace === undefined ? {} : { namespace }
-    const service = labels?.[serviceNameLabel]
-    for (const { addresses = [], targetRef } of slice.endpoints ?? []) {
-      const pod = targetRef?.kind === 'Pod' ? targetRef.name : undefined
-      for (const address of addresses) {
-        if (pod !== undefined) add(address, { kind: 'Pod', name: pod, ...inNamespace })
-        else if (service !== undefined) add(address, { kind: 'Service', name: service, ...inNamespace })
-      }
+    for (const endpoint of slice.endpoints ?? []) {
+      const ref = ownerOfEndpoint(slice, endpoint)
+      if (ref !== undefined) for (const address of endpoint.addresses ?? []) add(address, ref)
     }
   }
   return byAddress
+}
+
+/** Returns the endpoint's Pod, or else its Service. */
+function ownerOfEndpoint({ metadata }: EndpointSlice, { targetRef }: Endpoint): ObjectRef | undefined {
+  const inNamespace = metadata?.namespace === undefined ? {} : { namespace: metadata.namespace }
+  const pod = targetRef?.kind === 'Pod' ? targetRef.name : undefined
+  if (pod !== undefined) return { kind: 'Pod', name: pod, ...inNamespace }
+  const service = metadata?.labels?.[serviceNameLabel]
+  return service === undefined ? undefined : { kind: 'Service', name: service, ...inNamespace }
 }

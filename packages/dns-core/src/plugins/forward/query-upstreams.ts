@@ -57,6 +57,7 @@ const noAttempt: Attempt = {
  * @param acceptsEncoded - whether the reply's records may stay in wire format, in `Reply.encoded`
  * @param progress - its `upstream` is set to the upstream that is currently being queried
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a split would cost each query another promise
 export async function queryUpstreams(
   group: UpstreamGroup,
   query: Query,

@@ -16,6 +16,7 @@ export interface ConfigStatement {
 }
 
 /** Reads the statement that begins at or after `offset`. A comment between the tokens of a directive is skipped. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a lexer, with one branch for each kind of input
 export function lexStatement(text: string, offset: number): ConfigStatement {
   const tokens: string[] = []
   let position = offset

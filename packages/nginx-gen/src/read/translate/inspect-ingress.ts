@@ -61,16 +61,19 @@ function hasOnlySimpleFields({ metadata, spec }: Ingress): boolean {
   if (spec?.defaultBackend !== undefined) return false
   for (const { host, http } of spec?.rules ?? []) {
     if (host === undefined || !simpleHostPattern.test(host) || host.startsWith('-')) return false
-    for (const { path, backend } of http?.paths ?? []) {
-      if (path === undefined || !simplePathPattern.test(path)) return false
-      // Of `maliciousPatterns`, only the one for `/etc/…` can match a path that `simplePathPattern` accepts.
-      if (path.startsWith('/etc/') || !simpleNamePattern.test(backend?.service?.name ?? '')) return false
-      if (!simpleNamePattern.test(backend?.service?.port?.name ?? '')) return false
-    }
+    if (!(http?.paths ?? []).every(isSimplePath)) return false
   }
   return (spec?.tls ?? []).every(
     ({ hosts, secretName }) =>
       simpleNamePattern.test(secretName ?? '') && (hosts ?? []).every((host) => simpleHostPattern.test(host)),
+  )
+}
+
+function isSimplePath({ path, backend }: { readonly path?: string; readonly backend?: IngressBackend }): boolean {
+  // Of `maliciousPatterns`, only the one for `/etc/…` can match a path that `simplePathPattern` accepts.
+  if (path === undefined || !simplePathPattern.test(path) || path.startsWith('/etc/')) return false
+  return (
+    simpleNamePattern.test(backend?.service?.name ?? '') && simpleNamePattern.test(backend?.service?.port?.name ?? '')
   )
 }
 
