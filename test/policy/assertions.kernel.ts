@@ -85,8 +85,8 @@ describe.skipIf(whyNoNetns() !== undefined)('no untrue assertion passes', () => 
       200,
     ],
     [
-      'an allow list before a host without rules',
-      { configMap: allowList, hasWorkload: true },
+      'a snippet before a host without rules',
+      { configMap: { 'location-snippet': 'return 403;' }, hasWorkload: true },
       403,
       { host: 'alias.test' },
     ],

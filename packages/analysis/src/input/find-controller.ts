@@ -55,7 +55,10 @@ function buildController(input: Input, userOptions: IngressOptions): InferredCon
   // Keep only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is dropped.
   const objects = input.objects.filter(isAnalysedKind)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const { options: flags, optionsFromArgs } = inferControllerOptions(objects, userOptions, input.snapshot)
+  const { options: inferred, optionsFromArgs } = inferControllerOptions(objects, userOptions, input.snapshot)
+  // Unlike the daemon's flag, `ingressClass` here asks for whichever controller serves that class.
+  const controllerClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)?.spec?.controller
+  const flags = { ...(controllerClass !== undefined && { controllerClass }), ...inferred }
   const snapshot = { ...input.snapshot, ingressClasses: effectiveIngressClasses(input, objects, classes, flags) }
   const options = {
     ...flags,

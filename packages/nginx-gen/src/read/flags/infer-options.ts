@@ -34,27 +34,21 @@ export function inferControllerOptions(
     userOptions.ingressClass,
     controllerClass,
   )
-  const flags = mergeControllerFlags(controllerClass, optionsFromArgs, userOptions)
+  const flags = mergeControllerFlags(optionsFromArgs, userOptions)
   return {
     options: { ...flags, configMap: flags.configMap ?? findConfigMap(snapshot, flags.ingressClass) },
     optionsFromArgs,
   }
 }
 
-/** Merges the three sources of the controller's flags. Each argument overrides those before it. */
 function mergeControllerFlags(
-  controllerClass: string | undefined,
   installedArgs: Partial<ControllerOptions> | undefined,
   userOptions: Partial<ControllerOptions>,
 ): Partial<ControllerOptions> {
   // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
   // container listens on.
   const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
-  return {
-    ...(controllerClass === undefined ? {} : { controllerClass }),
-    ...installedFlags,
-    ...withoutUndefined(userOptions),
-  }
+  return { ...installedFlags, ...withoutUndefined(userOptions) }
 }
 
 /**
