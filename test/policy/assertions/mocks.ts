@@ -14,7 +14,7 @@ const [loginPort, mirrorPort] = [9105, 9106]
 export const loginUrl = `http://${addresses.victim}:${loginPort}/`
 export const mirrorUrl = `http://${addresses.victim}:${mirrorPort}`
 /** Relative to nginx.conf. */
-export const denyingFile = 'deny-all.conf'
+export const denyingFile = 'deny-clients.conf'
 
 export interface SentRequest {
   readonly scheme: 'http' | 'https'
@@ -44,7 +44,7 @@ async function startMocks(lab: Lab): Promise<void> {
   // The clients' addresses, and the cluster IPs for `service-upstream`.
   for (const range of ['198.51.100.0/24', '10.96.0.0/12'])
     execFileSync('ip', ['route', 'replace', 'local', range, 'dev', 'lo'])
-  writeFileSync(join(lab.runDir, denyingFile), 'deny all;\n')
+  writeFileSync(join(lab.runDir, denyingFile), 'deny 198.51.100.0/24;\n')
   for (const [backend, port] of Object.entries({ ...backendPorts, mirror: mirrorPort }))
     http
       .createServer((request, response) =>

@@ -70,7 +70,8 @@ export const privilegedSnippets = [
   'access_by_lua_block { if ngx.var.arg_q then ngx.exit(403) end }',
   'access_by_lua_block { ngx.req.set_header("X-Test", "lua") }',
   'header_filter_by_lua_block { ngx.header["X-Frame-Options"] = nil }',
-  'header_filter_by_lua_block { ngx.status = 500 }',
+  'header_filter_by_lua_block { if ngx.var.arg_q then ngx.status = 500 end }',
 ]
 
-export const httpSnippets = [...anywhere, ...privilegedSnippets]
+/** The control server inherits these, and needs the `Authorization` header. */
+export const httpSnippets = [...anywhere.filter((text) => !text.includes('Authorization')), ...privilegedSnippets]
