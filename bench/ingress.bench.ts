@@ -3,6 +3,7 @@
 // hosts as data beside hosts as servers: `pnpm bench:ingress data|static|requests [hosts]`. Read the ratios.
 // `peer [hosts]` compares with Traefik; `start [certificates]` measures starts with invalid Ingresses and many certificates.
 // `gateway [routes]` compares HTTPRoutes with Traefik and with Ingresses, and a TCPRoute with Traefik; `gateway tcp` only the latter.
+// `tls` compares a listener that terminates TLS with Traefik; `tls mixed` adds a passthrough listener to its port.
 // `changes [hosts]` compares the cost of a change with that at 100 hosts.
 // `neighbour [blocks]` measures how long a change waits while another namespace keeps nginx reloading.
 // `deployments [MiB]` counts reloads and ended sessions under a memory limit; `route-data` compares the CPU time of requests.
@@ -25,6 +26,7 @@ const hosts = given ?? 5000
 
 if (words.includes('peer')) console.table(await measureInNamespace('peer', hosts))
 else if (words.includes('tcp')) console.table(await measureInNamespace('tcp', hosts))
+else if (words.includes('tls')) console.table(await measureInNamespace('tcp', hosts, words))
 else if (words.includes('gateway'))
   console.table(Object.assign({}, await measureInNamespace('gateway', hosts), await measureInNamespace('tcp', hosts)))
 else if (words.includes('deployments')) console.table(await measureDeployments('sessions', given ?? 512))
