@@ -1,4 +1,4 @@
-// The default handler for errors that a program does not handle, like client-go's `DefaultWatchErrorHandler`.
+// The default handlers for errors that a program does not handle, like client-go's `DefaultWatchErrorHandler`.
 
 import type { WatchError } from './api/watch-error.ts'
 import { type Clock, systemClock } from './clock.ts'
@@ -19,5 +19,22 @@ export function createErrorLog(subject: string, clock: Clock = systemClock): (er
     // The stack trace helps only if the program's own function threw.
     if (step === 'transform' || step === 'index') console.error('%s', line, cause)
     else console.error(line)
+  }
+}
+
+/** Returns a handler that writes failed reconciles to stderr. It repeats a key's error about once a minute. */
+export function createReconcileLog(): (error: unknown, key: unknown, isGivenUp: boolean) => void {
+  const lastSummaries = new Map<unknown, unknown>()
+  let clearedAtMs = Number.NEGATIVE_INFINITY
+  return (error, key, isGivenUp) => {
+    if (systemClock.nowMs() - clearedAtMs >= repeatIntervalMs) {
+      lastSummaries.clear()
+      clearedAtMs = systemClock.nowMs()
+    }
+    // After the first line, client-node's messages have response headers, which differ at each attempt.
+    const summary = error instanceof Error ? String(error).split('\n', 1)[0] : error
+    if (!isGivenUp && lastSummaries.has(key) && lastSummaries.get(key) === summary) return
+    lastSummaries.set(key, summary)
+    console.error('reconcile of %o failed, %s:', key, isGivenUp ? 'giving up' : 'retrying', error)
   }
 }

@@ -2,6 +2,7 @@
 // `Controller`.
 
 import { nextEventLoopTurn } from '../clock.ts'
+import { createReconcileLog } from '../error-log.ts'
 import type { WorkQueue } from './work-queue.ts'
 
 /** The result of a reconcile function. Return `requeueAfterMs` to reconcile the key again after that delay. */
@@ -18,7 +19,7 @@ export interface RunWorkersOptions {
   readonly signal: AbortSignal
   /**
    * Called for every failure. `isGivenUp` is true if the key will not be retried. By default the error is written to
-   * the console.
+   * the console, and repeated about once a minute for each key.
    */
   readonly onError?: (error: unknown, key: unknown, isGivenUp: boolean) => void
 }
@@ -33,7 +34,7 @@ export async function runWorkers<K>(
   options: Partial<RunWorkersOptions>,
   reconcile: (key: K, signal: AbortSignal) => Promise<ReconcileResult>,
 ): Promise<void> {
-  const { concurrency, maxRetries = Number.POSITIVE_INFINITY, onError = logFailure } = options
+  const { concurrency, maxRetries = Number.POSITIVE_INFINITY, onError = createReconcileLog() } = options
   const { signal = new AbortController().signal } = options
   const isRepeatInThisTurn = createRepeatDetector<K>()
   const work = async (): Promise<void> => {
@@ -69,8 +70,4 @@ function createRepeatDetector<K>(): (key: K) => boolean {
     seen.add(key)
     return false
   }
-}
-
-function logFailure(error: unknown, key: unknown, isGivenUp: boolean): void {
-  console.error('reconcile of %o failed, %s:', key, isGivenUp ? 'giving up' : 'retrying', error)
 }
