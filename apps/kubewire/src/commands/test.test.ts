@@ -142,3 +142,37 @@ describe('the settings among the manifests of a scenario', () => {
     expect(JSON.parse(data).files[0].probes.at(-1)).toMatchObject({ outcome })
   })
 })
+
+it.each([
+  ['10.0.0.1', 'passed'],
+  ['192.0.2.1', 'skipped'],
+])('with an allow list and a Service for error pages, status 200 for %s is %s', async (client, outcome) => {
+  const ports = [{ port: 80 }]
+  const values = { 'whitelist-source-range': '10.0.0.0/8', 'custom-http-errors': '403', 'default-backend': 'web' }
+  const annotations = Object.fromEntries(
+    Object.entries(values).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),
+  )
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
+  const items = [
+    { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports } },
+    {
+      apiVersion: 'v1',
+      kind: 'Endpoints',
+      metadata: { name: 'web' },
+      subsets: [{ addresses: [{ ip: '10.244.1.5' }], ports }],
+    },
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { name: 'web', annotations },
+      spec: { ingressClassName: 'nginx', rules: [{ host: 'a.test', http: { paths } }] },
+    },
+  ]
+  await writeFile(join(dir, 'objects.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+  await writeFile(
+    join(dir, 'case.yaml'),
+    JSON.stringify({ manifests: ['objects.json'], requests: [{ host: 'a.test', client, expect: { status: 200 } }] }),
+  )
+  const { data } = await run('test', join(dir, 'case.yaml'), '-o', 'json')
+  expect(JSON.parse(data).files[0].probes.at(-1)).toMatchObject({ outcome })
+})

@@ -89,7 +89,7 @@ function checkBranches(
   for (const branch of branches) {
     const { trace, decision } = branch
     checkOutcome(
-      decidedAssertions(spec, trace, results),
+      decidedAssertions(spec, branch, environment, results),
       decision.receivingBackends,
       trace.outcome,
       environment,
@@ -113,12 +113,19 @@ function checkBranches(
 }
 
 /** Returns `expect` without the assertions on an undecided status or redirect, which count as unevaluated. */
-function decidedAssertions({ expect = {} }: RequestSpec, trace: Trace, { unevaluated }: AssertionResults): ExpectSpec {
+function decidedAssertions(
+  { expect = {} }: RequestSpec,
+  { trace, decision }: RequestBranch,
+  { backends }: ProbeEnvironment,
+  { unevaluated }: AssertionResults,
+): ExpectSpec {
   const decided = { ...expect }
+  // Only a test server is known to answer 200 for an error page.
+  const isUnknownPage = trace.beforeErrorPage !== undefined && decision.status === undefined && backends.length === 0
   for (const key of ['status', 'notStatus', 'location'] as const) {
     const undecided = findUndecided(trace, key === 'location' ? responseHeaderPart(key) : responseStatus)
-    if (undecided === undefined || expect[key] === undefined) continue
-    unevaluated.push(`${key} (${printUndecided(undecided)})`)
+    if (expect[key] === undefined || !(undecided || isUnknownPage)) continue
+    unevaluated.push(`${key} (${undecided ? printUndecided(undecided) : 'the Service of the error page chooses it'})`)
     delete decided[key]
   }
   return decided
