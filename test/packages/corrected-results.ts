@@ -43,6 +43,8 @@ const routesSnapshotChanges: Direction = {
 /** What the rules of a valid Ingress may do with a request. */
 const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
 
+const before060 = ['a60a79a9', '5ae877ea', 'b5726832', 'e573e0ea', '9fbab0ca']
+
 export const correctedKinds: readonly CorrectedKind[] = [
   {
     name: 'a blank Helm value',
@@ -193,6 +195,24 @@ export const correctedKinds: readonly CorrectedKind[] = [
     withoutTrigger: triggers.withoutRedirect,
     directions: [deletionFailsTheGate],
     reason: 'nginx answers 404 where it redirected, which 0.2.0 counted as cut.',
+  },
+  {
+    name: 'a source range with error pages',
+    wrongIn: before060,
+    withoutTrigger: triggers.withoutErrorPages,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'GET', wrong: ['403'], right: ['404', 'served'] },
+      { subjects: ['loadCluster'], asked: 'toServe', wrong: ['fails'], right: ['passes'] },
+      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['fails'], right: ['throws'] },
+    ],
+    reason: 'Real nginx sends the error page to a denied client, and an error page does not mean that no path matches.',
+  },
+  {
+    name: 'Service with external IPs',
+    wrongIn: before060,
+    withoutTrigger: triggers.withoutExternalIps,
+    directions: [{ ...routesSnapshotChanges, asked: 'connections()' }],
+    reason: "kube-proxy's rules forward connections from outside the cluster to such a Service.",
   },
   {
     name: 'a request that falls to a broader rule',

@@ -168,3 +168,12 @@ export const withoutRulesToSameService = withoutNeighbours((neighbour, deleted) 
 export function withoutRedirect(object: Fields): Fields {
   return withoutEntries(object, 'metadata.annotations', (key) => /\/(?:permanent|temporal)-redirect$/.test(key))
 }
+
+export function withoutErrorPages(object: Fields): Fields {
+  const isErrorPages = (key: string): boolean => key.endsWith('custom-http-errors')
+  return withoutEntries(withoutEntries(object, 'data', isErrorPages), 'metadata.annotations', isErrorPages)
+}
+
+export function withoutExternalIps(object: Fields): Fields {
+  return withoutEntries(object, 'spec', (key) => key === 'externalIPs')
+}
