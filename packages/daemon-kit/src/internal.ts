@@ -5,6 +5,7 @@ export { createApiSilenceMetric, type TrackApiServerContact } from './api-contac
 export { wallClockMs } from './clock.ts'
 export { installDefaultSignalHandlers } from './guard-signals.ts'
 export { describeImportError } from './import-error.ts'
+export { addressesWithCarrier, readAddressesFromProc } from './local-addresses.ts'
 export { createLogWriter } from './log.ts'
 export { readTextOrEmpty } from './read-text.ts'
 export { isResourceExhaustion, startProgram } from './run-command.ts'

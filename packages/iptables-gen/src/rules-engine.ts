@@ -4,11 +4,11 @@
 // only differences.
 
 import type { IpFamily, WithProblems } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { createCachingTableBuilder } from './nftables/build-table.ts'
 import type { NftOptions } from './nftables/nft-options.ts'
 import { createCachingLoadPrinter } from './nftables/plan-load.ts'
 import { planNftReload } from './nftables/plan-reload.ts'
-import { memoizeByIdentity } from './once-per.ts'
 import { planRestore, type TableEdit } from './plan/plan.ts'
 import { printTableEditParts } from './plan/print-step.ts'
 import { type BuiltRuleset, createRulesetBuilder } from './proxy/build-ruleset.ts'

@@ -7,7 +7,6 @@ import {
   inferMainController,
   isAnalysedKind,
   isUnreadableInput,
-  memoizeByIdentity,
   otherCreationOrders,
   printConnections,
   printRoutes,
@@ -15,7 +14,7 @@ import {
 import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import type { PacketSetup } from '@kubewire/iptables-gen/testing'
 import { type KubeObject, type ObjectSource, printProblem, sortedObjects } from '@kubewire/kube-model'
-import { withoutUndefined } from '@kubewire/kube-model/internal'
+import { memoizeByIdentity, withoutUndefined } from '@kubewire/kube-model/internal'
 import { controllerOptionsIn } from '@kubewire/manifests/internal'
 import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
 import { dnsResultUncertainty, httpResultUncertainty } from './doubts.ts'

@@ -2,8 +2,8 @@
 // `Ports` (the name does not refer to network ports), which this file implements once for each loaded Corefile.
 
 import { randomBytes } from 'node:crypto'
-import { hostname, networkInterfaces } from 'node:os'
-import { wallClockMs } from '@kubewire/daemon-kit/internal'
+import { hostname } from 'node:os'
+import { addressesWithCarrier, wallClockMs } from '@kubewire/daemon-kit/internal'
 import type { Ports, Upstream } from '@kubewire/dns-core'
 import { encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import type { BlockFacts } from '@kubewire/dns-core/corefile'
@@ -124,8 +124,7 @@ function startLoopProbe(
 
 /** Returns the addresses of all network interfaces, except loopback addresses (CoreDNS plugin/kubernetes/local.go). */
 function localAddresses(): string[] {
-  const all = Object.values(networkInterfaces()).flatMap((list) => list ?? [])
   // CoreDNS tests the address rather than the device, so a non-loopback address on `lo` is included.
   const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
-  return all.map(({ address }) => address).filter((address) => !isLoopback(address))
+  return addressesWithCarrier().filter((address) => !isLoopback(address))
 }

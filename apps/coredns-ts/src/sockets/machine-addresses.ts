@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { addressesWithCarrier, readAddressesFromProc } from '@kubewire/daemon-kit/internal'
 import { ipOf } from '@kubewire/kube-model'
 import { type Libc, linux, loadLibc, openSocket } from './libc.ts'
 import { decodeSocketAddress } from './socket-address.ts'
@@ -60,15 +61,15 @@ function ipv4AddressesOf(name: string): string[] {
 
 /** Returns all addresses except link-local IPv6 ones. The addresses of interfaces that are down come last. */
 export function machineAddresses(): string[] {
-  const upAddresses = Object.values(networkInterfaces()).flatMap((entries = []) =>
-    entries.map(({ address }) => address),
-  )
-  // `fib_trie` lists each local address on a `|-- ADDRESS` line, followed by a `/32 host LOCAL` line.
-  const ipv4 = readProcNetFile('fib_trie').match(/(?<=-- )[0-9.]+(?=\n(?: +\/.*\n)*? +\/32 host LOCAL)/g) ?? []
-  const ipv6 = (readProcNetFile('if_inet6').match(/^[0-9a-f]{32}/gm) ?? []).map(
-    (hex) => ipOf(6, BigInt(`0x${hex}`)).text,
-  )
-  return [...new Set([...upAddresses, ...ipv4, ...ipv6])].filter((address) => !address.startsWith('fe80:'))
+  const fromProc = ([4, 6] as const).flatMap((family) => {
+    try {
+      return readAddressesFromProc(family)
+    } catch {
+      // Not Linux, or IPv6 is disabled.
+      return []
+    }
+  })
+  return [...new Set([...addressesWithCarrier(), ...fromProc])].filter((address) => !address.startsWith('fe80:'))
 }
 
 function readProcNetFile(name: string): string {

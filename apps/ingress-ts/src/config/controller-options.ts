@@ -4,10 +4,10 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { cpus, networkInterfaces } from 'node:os'
+import { cpus } from 'node:os'
 import { join } from 'node:path'
 import type { Metrics } from '@kubewire/daemon-kit'
-import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
+import { addressesWithCarrier, readTextOrEmpty } from '@kubewire/daemon-kit/internal'
 import { parseIp } from '@kubewire/kube-model'
 import {
   type ConfigPaths,
@@ -58,9 +58,7 @@ export function buildControllerOptions(
     ),
     host: {
       // The addresses and the webhook port are used to keep Ingresses from sending requests to the controller itself.
-      addresses: Object.values(networkInterfaces()).flatMap((list = []) =>
-        list.flatMap(({ address }) => parseIp(address)?.text ?? []),
-      ),
+      addresses: addressesWithCarrier().flatMap((address) => parseIp(address)?.text ?? []),
       webhookPort: Number(/:(\d+)$/.exec(flags['validating-webhook'])?.[1]) || undefined,
       // The controller acts as nginx's DNS server for user-supplied host names, such as that of an `auth-url`.
       hasResolver: true,

@@ -5,6 +5,7 @@
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import { type KubeObject, printRef } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import type { AcceptedChanges, Pipeline, QuarantineEntry, SyncReport } from '@kubewire/nginx-gen/internal'
 import { createExpiryWarner } from '../certificates/expiry-report.ts'
@@ -216,10 +217,6 @@ function reportPendingAccess(
     reason: 'AccessRulesPending',
     message,
   })
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }
 
 // Computes the 32-bit FNV-1a hash, for the `config_hash` metric.

@@ -7,6 +7,7 @@ import { type Clock, type Log, systemClock, systemRandom } from '@kubewire/daemo
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { Namespaces, Nodes, Pods, Services } from '@kubewire/informer/resources'
 import type { Node, Pod } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { StartError } from '../start-error.ts'
 
@@ -121,7 +122,7 @@ function whyUnreachable(cluster: Cluster): Promise<string | undefined> {
       requireSupportedVersion(version)
       return undefined
     },
-    (error: unknown) => (isHttpResponse(error) ? undefined : errorMessageOf(error)),
+    (error: unknown) => (isHttpResponse(error) ? undefined : messageOf(error)),
   )
 }
 
@@ -143,7 +144,7 @@ async function requireObjectExists(cluster: Cluster, path: string, objectName: s
   } catch (error) {
     const isAbsent = error instanceof WatchError && error.status?.code === 404
     throw new StartError(
-      `${objectName} of --${flag} ${isAbsent ? 'does not exist' : `cannot be read: ${errorMessageOf(error)}`}`,
+      `${objectName} of --${flag} ${isAbsent ? 'does not exist' : `cannot be read: ${messageOf(error)}`}`,
     )
   }
 }
@@ -174,7 +175,7 @@ export async function fetchPodZone(
     const node = await cluster.request<Node>({ method: 'GET', path: resourcePath(Nodes, { name }) })
     return node.metadata?.labels?.[zoneLabel]
   } catch (error) {
-    log.warn('failed to read the zone of the Node, ignoring topology hints', { error: errorMessageOf(error) })
+    log.warn('failed to read the zone of the Node, ignoring topology hints', { error: messageOf(error) })
     return undefined
   }
 }
@@ -183,8 +184,4 @@ export async function fetchPodZone(
 // `WatchError` is the error of any failed `cluster.request`, not only of a watch.
 function isHttpResponse(error: unknown): boolean {
   return error instanceof WatchError && error.status?.code !== undefined
-}
-
-function errorMessageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

@@ -8,6 +8,7 @@
 
 import type { Clock } from '@kubewire/daemon-kit'
 import { chainNames } from '@kubewire/iptables-gen'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { Iptables } from './iptables.ts'
 
 const tables = ['mangle', 'nat', 'filter'] as const
@@ -69,8 +70,4 @@ async function waitForFlush(options: CanaryOptions): Promise<void> {
     if ((await isCanaryGone(options, 'nat')) && (await isCanaryGone(options, 'filter'))) return
     await clock.sleep(flushPollMs, signal)
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

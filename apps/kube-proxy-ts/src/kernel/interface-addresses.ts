@@ -1,8 +1,4 @@
-// Lists this node's IP addresses, to select NodePort addresses and to recognize conntrack entries for NodePorts.
-// Node.js omits interfaces without carrier, so /proc is read as well.
-
-import { readFileSync } from 'node:fs'
-import { networkInterfaces } from 'node:os'
+import { addressesWithCarrier, readAddressesFromProc } from '@kubewire/daemon-kit/internal'
 import { type Ip, type IpFamily, parseIp } from '@kubewire/kube-model'
 
 /**
@@ -33,28 +29,4 @@ export function createLocalAddressPredicate(family: IpFamily): (address: string)
     )
     return localAddresses.has(address)
   }
-}
-
-function addressesWithCarrier(): readonly string[] {
-  return Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address))
-}
-
-function readAddressesFromProc(family: IpFamily): readonly string[] {
-  return family === 4 ? readIpv4Addresses() : readIpv6Addresses()
-}
-
-/**
- * Returns the node's IPv4 addresses from the routing table. In fib_trie, a line such as `|-- 10.0.0.5` is followed by
- * one line for each of its routes. The address is the node's own if one of them is `/32 host LOCAL`.
- */
-function readIpv4Addresses(): readonly string[] {
-  return (
-    readFileSync('/proc/net/fib_trie', 'latin1').match(/(?<=\|-- )[\d.]+(?=\n(?: +\/.*\n)* +\/32 host LOCAL)/g) ?? []
-  )
-}
-
-/** Returns the node's IPv6 addresses. Each line of if_inet6 starts with one, as 32 hex digits without colons. */
-function readIpv6Addresses(): readonly string[] {
-  const addresses = readFileSync('/proc/net/if_inet6', 'latin1').match(/^[\da-f]{32}/gm) ?? []
-  return addresses.map((digits) => digits.replaceAll(/.{4}(?!$)/g, '$&:'))
 }

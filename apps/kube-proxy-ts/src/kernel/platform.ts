@@ -13,6 +13,7 @@ import {
   planSysctls,
 } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
 import { createIptables, type Iptables } from './iptables.ts'
 import { isLockError } from './iptables-errors.ts'
 import { detectKubeletVariant } from './iptables-variant.ts'
@@ -170,8 +171,4 @@ async function hasIpv6(): Promise<boolean> {
     () => false,
   )
   return isListed && (await readSysctl('net/ipv6/conf/all/disable_ipv6')) !== 1
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

@@ -4,6 +4,7 @@
 import type { Clock, Log } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import { type BuiltRuleset, countRules } from '@kubewire/iptables-gen'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { WrittenRuleCounts } from '../kernel/rule-backend.ts'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
 import { suggestFix } from '../report/suggest-fix.ts'
@@ -58,8 +59,4 @@ export function recordFailure(
     err: messageOf(error),
     fix: suggestFix(error),
   })
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

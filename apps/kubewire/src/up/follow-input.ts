@@ -3,6 +3,7 @@
 
 import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
 import { deepEqual, type KubeObject, printProblem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { MiniApiServer } from '@kubewire/mini-apiserver'
 import { adaptObjectsForDemo } from './demo-objects.ts'
 import { describeNotRun } from './not-run.ts'
@@ -104,5 +105,3 @@ function applyDifference(
     if (!deepEqual(appliedObjects.get(key), object)) attempt(key, () => server.apply(object))
   return rejections
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

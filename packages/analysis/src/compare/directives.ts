@@ -3,9 +3,9 @@
 // and custom templates.
 
 import { groupBy } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import { memoizeByIdentity } from '../input/completeness.ts'
 
 /** The contents of nested blocks, outermost first: for example `http`, `server`, `location`. */
 export type BlockLevels = readonly (readonly SourceNode[])[]

@@ -1,8 +1,8 @@
 // Checks the external authentication (`auth-url`) of an Ingress for `explain`: whether the auth Service can answer the
 // subrequest, and whether a client can reach the sign-in page. Called from nginx-access.ts.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import { describeAuthError, resolveAuthService, runsIngressNginx } from '../layers/external-auth.ts'
 import { findLoopingSignInUrl } from '../layers/sign-in-loop.ts'
 import type { RequestAccessControls } from './auth-requirements.ts'

@@ -3,8 +3,8 @@
 // Source: "Using Source IP" in the Kubernetes documentation.
 
 import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { isExposedService } from '../input/service-entry-points.ts'

@@ -4,10 +4,10 @@
 // undefined if the user did not give them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { defaultBackendName, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import { type Decision, findUndecided, printUndecided } from '@kubewire/nginx-gen/internal'
 import { allowsWholeIpFamily } from '../input/access.ts'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import { prepareModelForSimulation, type RequestAccessControls, withDummyPassword } from './auth-requirements.ts'
 import {
   type AuthPolicy,

@@ -2,8 +2,8 @@
 // Shared by `explain`, `diff` and `ingress compare`.
 
 import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import { isPrivateIp } from './peers.ts'
 
 /** A client outside the cluster. */

@@ -2,7 +2,7 @@
 // command-line flags. ingress-ts is Kubewire's replacement for ingress-nginx.
 
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { KnownPod } from '../input/known-pods.ts'
 import { commandArgsOf } from '../input/pod-ports.ts'
 import type { ExplainContext } from './explain-context.ts'

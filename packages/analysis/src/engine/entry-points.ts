@@ -2,8 +2,8 @@
 // among them. The steps of `explain` use this to schedule their next step.
 
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import { inferMainController } from '../input/find-controller.ts'
 import { gatewayRoutesOf } from '../input/gateway-input.ts'
 import type { KnownPod } from '../input/known-pods.ts'

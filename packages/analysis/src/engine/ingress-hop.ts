@@ -4,9 +4,9 @@
 
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { listHostClaims, matchesHost } from '@kubewire/nginx-gen/internal'
 import { inferIngressScope } from '../input/access.ts'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import { type InferredController, inferMainController, otherNginxClasses } from '../input/find-controller.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { vendorAnnotations } from '../input/vendor-annotations.ts'

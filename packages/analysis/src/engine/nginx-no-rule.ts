@@ -5,9 +5,9 @@
 // (`value`), the `problems` found, and which Ingresses were `accepted` or `refused`.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import type { InferredController } from '../input/find-controller.ts'
 import { translateInput } from '../input/ingress-input.ts'
 import type { ExplainContext } from './explain-context.ts'

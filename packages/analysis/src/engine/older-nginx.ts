@@ -1,7 +1,7 @@
 // Applies the snippet defaults of the ingress-nginx version that the cluster runs, for `explain`. Older releases accept
 // snippet annotations that the current defaults reject.
 
-import { memoizeByIdentity } from '../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { InferredController } from '../input/find-controller.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { controllerWithSettings } from '../versions/ingress-changes.ts'

@@ -1,7 +1,8 @@
 // Lists the Ingress and route rules that expose a Service, each with a sample request that probably matches the rule.
 // To learn whether it really reaches the Service, a caller can simulate that request with `followPublishedHost`.
+
 import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { gatewayRoutesOf, routeManifest } from '../input/gateway-input.ts'
 import type { Input } from '../input/input.ts'
 import { backendRefsWithWeight, type ServedRule, servedRules, servedStreams } from '../input/served-routes.ts'

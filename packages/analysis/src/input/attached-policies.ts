@@ -3,8 +3,8 @@
 
 import { type KubeObject, type ObjectRef, withDefaultNamespace } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isAnalysedKind } from './api-versions.ts'
-import { memoizeByIdentity } from './completeness.ts'
 import { routeManifest } from './gateway-input.ts'
 import type { Input } from './input.ts'
 

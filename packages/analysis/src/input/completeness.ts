@@ -31,12 +31,3 @@ export function completenessAdvice({ isCluster }: Input, kind: string, namespace
     ? `run it with permission to list ${kind} objects${namespace === undefined ? '' : ` in namespace ${namespace}`}`
     : `add the files that define the ${kind}, or use a cluster; pass --complete if the files are the whole cluster`
 }
-
-/** Memoizes a function by the identity of its argument, using a WeakMap. */
-export function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
-  const values = new WeakMap<K, V>()
-  return (key) => {
-    if (!values.has(key)) values.set(key, compute(key))
-    return values.get(key) as V
-  }
-}

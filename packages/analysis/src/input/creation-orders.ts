@@ -12,8 +12,8 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewayRoute, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { listHostClaims } from '@kubewire/nginx-gen/internal'
-import { memoizeByIdentity } from './completeness.ts'
 import { printObjectRef } from './environments.ts'
 import { gatewayRoutesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'

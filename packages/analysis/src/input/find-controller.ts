@@ -12,11 +12,11 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { assumeClasses, classOf } from '@kubewire/kube-model/infer'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { inferControllerOptions } from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from './api-versions.ts'
-import { memoizeByIdentity } from './completeness.ts'
 import { type IngressOptions, translateInput } from './ingress-input.ts'
 import type { Input } from './input.ts'
 

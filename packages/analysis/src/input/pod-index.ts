@@ -10,7 +10,7 @@ import {
   matchesSelector,
   selectorOf,
 } from '@kubewire/kube-model'
-import { memoizeByIdentity } from './completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { buildKnownPods, type KnownPod } from './known-pods.ts'
 
 /** Looks up Pods by address, name or selector. */

@@ -2,7 +2,7 @@
 // Secrets. Repositories rarely contain those, so `explain` and `diff` assume that they exist.
 
 import { type ConfigMap, type Ingress, type KubeObject, type Secret, snapshotOf } from '@kubewire/kube-model'
-import { memoizeByIdentity } from './completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Input } from './input.ts'
 
 /** Identifies a Secret. */

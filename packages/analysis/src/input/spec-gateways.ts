@@ -17,8 +17,8 @@ import {
   resolveGateways,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
-import { memoizeByIdentity } from './completeness.ts'
 import { gatewayRoutesOf } from './gateway-input.ts'
 import { buildPlaceholderGateways } from './placeholder-gateways.ts'
 

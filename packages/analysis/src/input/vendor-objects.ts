@@ -3,8 +3,8 @@
 // as `apps`, is built into Kubernetes, so it never belongs to another product.
 
 import { type KubeObject, type ObjectRef, refOf, type Service, withDefaultNamespace } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isAnalysedKind } from './api-versions.ts'
-import { memoizeByIdentity } from './completeness.ts'
 
 /** Combines regular expressions into one that matches wherever any of them does. */
 function anyOf(patterns: readonly RegExp[]): RegExp {

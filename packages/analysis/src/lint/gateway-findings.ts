@@ -3,8 +3,8 @@
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { ObjectFault } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { gatewayFaults, gatewayProblem } from '@kubewire/nginx-gen/gateway'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import { resolveOtherGateways, specMandatedErrors } from '../input/spec-gateways.ts'
 import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'

@@ -3,10 +3,10 @@
 // backends. It is computed once for each snapshot and shared by all rules.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model, RequestOutcome, SimulatedRequest, Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
-import { memoizeByIdentity } from '../input/completeness.ts'
 import { translateInput } from '../input/ingress-input.ts'
 
 const translations = new WeakMap<ClusterSnapshot, Translation>()

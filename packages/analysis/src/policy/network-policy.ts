@@ -13,7 +13,7 @@ import {
   parseCidrSloppy,
   selectorOf,
 } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { KnownPod } from '../input/known-pods.ts'
 import { declaredPorts } from '../input/pod-ports.ts'
 import { coverage, publicCoverage } from './ip-block-coverage.ts'

@@ -13,8 +13,9 @@ import {
   printRef,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isAnalysedKind } from '../input/api-versions.ts'
-import { hasAllOfKind, memoizeByIdentity } from '../input/completeness.ts'
+import { hasAllOfKind } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { privateNetworks } from './ip-block-coverage.ts'

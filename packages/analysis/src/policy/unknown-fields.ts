@@ -1,7 +1,8 @@
 // Detects unknown fields in a NetworkPolicy. A rule without `from`, `to` or `ports` matches every peer or port, so
 // ignoring a misspelt field would make the rule seem to allow more than intended.
+
 import type { KubeObject } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 
 /** The known fields of a value. `true` accepts any value. A list is described by the shape of its items. */
 type Shape = true | { readonly [field: string]: Shape }

@@ -1,6 +1,7 @@
 // The public API for custom plugins. `definePlugin` adapts a `PluginSpec` to the larger interface of the built-in
 // plugins, and turns the plugin's exceptions into errors that name it. The built-in `k8s_gateway` uses this API too.
 
+import { messageOf } from '@kubewire/kube-model/internal'
 import { anyArguments } from '../chain/arity.ts'
 import type { Context, Plugin } from '../chain/plugin.ts'
 import type { Arity, ConfigureInput, PluginDefinition, PropertySpec } from '../chain/plugin-definition.ts'
@@ -213,8 +214,4 @@ function guardHandler(name: string, handler: PluginHandler, ports: Ports): Plugi
     ...(ignores && { ignores: safePredicate(ignores) }),
     ...(treatsAlike && { treatsAlike: safePredicate(treatsAlike) }),
   }
-}
-
-function messageOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause)
 }

@@ -8,8 +8,7 @@
 // of such tables, and derives the changes from each to the next in time proportional to the changed Services.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { withoutUndefined } from '@kubewire/kube-model/internal'
-import { memoizeByIdentity } from '../once-per.ts'
+import { memoizeByIdentity, withoutUndefined } from '@kubewire/kube-model/internal'
 import { type BuiltRuleset, findChangedPorts } from '../proxy/build-ruleset.ts'
 import type { ProxyOptions } from '../proxy/options.ts'
 import type { PortView } from '../proxy/sections/section.ts'

@@ -1,7 +1,7 @@
 // Evaluates the conditions of an nftables rule against a packet, for the simulator in walk-chain.ts.
 
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../once-per.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isLocalAddress, type PacketState } from '../packet.ts'
 import type { PacketField } from './table.ts'
 import type { NftAddressRange, TraceableCondition, TraceableTable } from './traceable.ts'

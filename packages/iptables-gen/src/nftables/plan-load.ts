@@ -7,7 +7,7 @@
 // In `NftChanges`, `fresh` has one function for each new Service or Service port, which generates its chains and sets.
 // `chains` has the other chains that are new or changed, and `containers` the sets and maps to declare.
 
-import { memoizeByIdentity } from '../once-per.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { type ElementChange, isEndpointMap, type NftChanges } from './changes.ts'
 import { diffNftTables } from './diff-tables.ts'
 import { createCommandPrinter, type NftCommandPrinter } from './print-commands.ts'

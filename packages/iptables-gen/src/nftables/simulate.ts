@@ -1,7 +1,7 @@
 // Simulates a packet's passage through the netfilter hooks of an nftables table. Instead of picking a random endpoint,
 // it returns every possible path with its probability. walk-chain.ts evaluates the individual chains.
 
-import { memoizeByIdentity } from '../once-per.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { initialPacketState, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { NftPathState } from './path-state.ts'
 import type { NftHook } from './table.ts'

@@ -9,8 +9,7 @@
 // skipped). A chain that gives no verdict always reports `fall-through`.
 
 import { type Explanation, groupBy } from '@kubewire/kube-model'
-import { LimitError } from '@kubewire/kube-model/internal'
-import { memoizeByIdentity } from '../once-per.ts'
+import { LimitError, memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { PacketState } from '../packet.ts'
 import { matchesCondition, packetLookupKey } from './match-packet.ts'
 import { applyDnat, fallThrough, type NftPathState, type NftRunResult, withAssumption, withStep } from './path-state.ts'

@@ -7,7 +7,7 @@
 // class implements `ReadonlyMap`, so other code can treat it as an ordinary table.
 
 import { compareText } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../once-per.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Chain, Policy } from './chain.ts'
 import type { Rule } from './rule.ts'
 

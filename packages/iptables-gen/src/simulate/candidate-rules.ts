@@ -2,7 +2,7 @@
 // every packet would be tested against the rules of every Service.
 
 import { familyBits, groupBy } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../once-per.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
 

@@ -8,12 +8,12 @@
 
 import { printRef, type WithProblems } from '@kubewire/kube-model'
 import type { GatewayResolution, ResolvedListener, ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { createResolverRejecting } from '@kubewire/kube-model/internal/gateway'
 import type { HostOwnershipDecision } from '../read/claims/ownership.ts'
 import { rejectedListeners, routeWithoutRejectedHosts, withForeignHosts } from '../read/claims/without-claims.ts'
 import type { GatewayModel, GatewayPort } from '../read/model/gateway.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { withCurrentEndpoints } from '../read/translate/backend-endpoints.ts'
 import type { EndpointSliceLookup } from '../read/translate/endpoints.ts'
 import { type ParsedGateways, withGatewayParts } from '../read/translate/gateway.ts'

@@ -1,10 +1,10 @@
 // Finds the server and location that handle a simulated request in the `Model`, the translated form of a cluster's
 // Ingresses. The simulator itself knows only the blocks of nginx.conf. Used by decide.ts and host-block.ts.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import type { Location } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../read/model/server.ts'
 import type { Trace } from './trace.ts'
 

@@ -7,6 +7,7 @@
 
 import { objectKey } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { challengeSocket } from '../generate/routing/gateway-keys.ts'
 import { type GatewayMatch, type GatewayRequest, matchGateway } from '../generate/routing/gateway-match.ts'
 import { hasIngressHost } from '../generate/routing/ingress-hosts.ts'
@@ -17,7 +18,6 @@ import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import type { GatewayModel, GatewayPort } from '../read/model/gateway.ts'
 import { routerPortKey } from '../read/model/gateway-keys.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { catchAllHost } from '../read/model/server.ts'
 import type { FullRequest } from './request.ts'
 

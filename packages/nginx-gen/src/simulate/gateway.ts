@@ -4,13 +4,13 @@
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { ResolvedListener, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { MatchEntry } from '../generate/routing/gateway-entry.ts'
 import { resolveEffectiveTarget } from '../generate/routing/target-features.ts'
 import { acmeChallengePath } from '../read/claims/claims.ts'
 import type { GatewayModel, GatewayPort } from '../read/model/gateway.ts'
 import type { FeatureValues } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { decideRequest } from './decide.ts'
 import {
   ingressesTakePrecedence,

@@ -3,12 +3,12 @@
 // `equivalentServerBlock` therefore renders the `server` block that a host would have without that table; no request is
 // simulated in it. `effectiveArgument` looks up a directive that applied to the request.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { mayHoistDefaultsToHttp } from '../generate/nginx-conf/inherit.ts'
 import { defaultConfigPaths } from '../generate/nginx-conf/paths.ts'
 import { buildRenderModel } from '../generate/nginx-conf/render-model.ts'
 import { renderServer, renderWwwRedirect } from '../generate/nginx-conf/server.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import type { Server, WwwRedirect } from '../read/model/server.ts'
 import { findServerForHost } from './find-server.ts'
 import { matchServer, type ServerMatch } from './match-server.ts'

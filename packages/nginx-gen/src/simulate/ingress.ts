@@ -4,8 +4,8 @@
 // The result is a trace: a list of steps, each with its nginx `phase`, its directive or block (`node`), a description
 // (`what`), and possibly a machine-readable tag (`fact`).
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { equivalentServerBlock } from './host-block.ts'
 import { isRouterCall, type LuaPort } from './lua-port.ts'
 import { matchLocation } from './match-location.ts'

@@ -2,13 +2,13 @@
 // running nginx. It renders the configuration that the controller (ingress-ts) would give nginx for a `Model`, that is,
 // for the translated objects of a cluster.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { RouteLookup } from '../generate/routing/match.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
 import type { HostEntry } from '../generate/routing/route.ts'
 import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
 import { withRouteData } from '../read/flags/form.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import type { LuaPort } from './lua-port.ts'
 import { dynamicRoutingLua } from './model-lua.ts'
 import { type SourceNode, sourceTree } from './source-tree.ts'

@@ -1,6 +1,6 @@
 // Records what the snippet directives that a request passes through leave undecided.
 
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { parseHeadersMore } from './headers-more.ts'
 import { findUnsimulatedDirective, type SnippetStage } from './snippet-directives.ts'
 import { effectiveDirectives, type SourceNode } from './source-tree.ts'

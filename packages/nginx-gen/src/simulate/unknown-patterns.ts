@@ -1,8 +1,8 @@
 // Finds the regexes in an nginx `server` block that the request simulator cannot evaluate. The trace (the list of steps
 // that a simulated request took) mentions them, because in a real nginx they may change the outcome.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { compilePattern, mayHitMatchLimit } from '../language/values/pattern.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import type { SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 

@@ -4,9 +4,9 @@
 // Source: nginx ngx_http_variables.c, ngx_http_map_module, ngx_http_geo_module.
 
 import { contains, parseIp } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { captureGroupNames } from '../language/syntax/snippet.ts'
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { parseAddressRange } from './address.ts'
 import { type FullRequest, normalizeHostHeader } from './request.ts'
 import { nodesNamed, type SourceNode } from './source-tree.ts'

@@ -16,6 +16,7 @@
 //
 // Below, "native" directives are `add_header` and `*_hide_header`, which stock nginx has.
 
+import { memoizeByIdentityAndInput } from '@kubewire/kube-model/internal'
 import {
   type Block,
   type ConfigNode,
@@ -26,7 +27,6 @@ import {
 } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { type PlainNode, plainTree } from '../language/syntax/plain.ts'
-import { memoizeByIdentityAndInput } from '../read/model/once-per-object.ts'
 
 /** A response header. An empty value removes the header. */
 interface Header {

@@ -5,10 +5,10 @@
 // - the controller's status server
 // - references to the default certificate if none is configured, since no controller generates a self-signed one
 
+import { memoizeByIdentityAndInput } from '@kubewire/kube-model/internal'
 import { type Block, type ConfigNode, type ConfigTree, directive } from '../language/syntax/node.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentityAndInput } from '../read/model/once-per-object.ts'
 
 /**
  * Returns the tree without the parts that depend on the controller. `tree` must have been rendered from `model`.

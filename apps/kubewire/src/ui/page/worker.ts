@@ -3,6 +3,7 @@
 // query, connection or HTTP request, `check` lists problems and lint findings, and `read-object` prints one object.
 
 import { printRef } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { ClusterDocument } from '../cluster-document.ts'
 import { createEngine, type Engine } from '../engine/create-engine.ts'
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
@@ -79,8 +80,4 @@ async function trace(
 
 function reply(message: EngineReply): void {
   self.postMessage(message)
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

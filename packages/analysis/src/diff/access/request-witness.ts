@@ -3,10 +3,10 @@
 // manifests, and an "answer" is the result of the request with one of them.
 
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
 import { printClient, printCredentials } from '../../engine/client.ts'
 import { listIngressPathRules } from '../../engine/ingress-rules.ts'
-import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
 import type { RequestFinding } from '../classify/compare-host.ts'
 import { addressToExplain, buildWitness, printRequest } from '../classify/witness.ts'

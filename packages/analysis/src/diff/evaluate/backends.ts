@@ -2,7 +2,7 @@
 // different Pods.
 
 import { keyOf, type ObjectRef } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Input } from '../../input/input.ts'
 import { declaredPorts } from '../../input/pod-ports.ts'
 import { workloadIndexOf, workloadPortsOf } from '../samples/workloads.ts'

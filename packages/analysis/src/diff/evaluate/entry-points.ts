@@ -14,12 +14,12 @@
 
 import { keyOf, printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { type ControllerSimulation, simulateController, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import { prepareModelForSimulation, withDummyPassword } from '../../engine/auth-requirements.ts'
 import { listIngressPathRules } from '../../engine/ingress-rules.ts'
-import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { AccessPath } from './access-path.ts'
 import { type RankedEntryPoint, routeRank, simulatedRank } from './host-ranks.ts'
 import { isServed, unservedObjects } from './served-objects.ts'

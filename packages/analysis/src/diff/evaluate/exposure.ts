@@ -4,8 +4,8 @@
 
 import { type Ingress, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { inferGatewayAccess, inferIngressScope, isAllowlistKey } from '../../input/access.ts'
-import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
 import { isAccessControlKey, vendorAnnotations } from '../../input/vendor-annotations.ts'
 import type { AccessPath } from './access-path.ts'

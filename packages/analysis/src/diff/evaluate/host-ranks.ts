@@ -3,8 +3,8 @@
 // which beats a rule without a host.
 
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { ControllerSimulation } from '@kubewire/nginx-gen/internal'
-import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { AccessPath } from './access-path.ts'
 
 /** How specifically an entry point matches a host. The values agree with those of `rankHostMatch`. */

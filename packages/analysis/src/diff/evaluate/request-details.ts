@@ -1,8 +1,8 @@
 // Lists the details of a simulated request: the headers and settings that do not affect access, but whose changes
 // `diff` still reports. Called by simulated-paths.ts.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model, Trace } from '@kubewire/nginx-gen'
-import { memoizeByIdentity } from '../../input/completeness.ts'
 import { flattenValue } from '../report/flatten-value.ts'
 import type { AccessAnswer } from './answer.ts'
 

@@ -3,7 +3,7 @@
 // its model of the nginx configuration. Called by entry-points.ts and the search for unsimulated changes.
 
 import { type Ingress, keyOf, printRef } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { InferredController } from '../../input/find-controller.ts'
 import type { DiffSide } from './sides.ts'
 

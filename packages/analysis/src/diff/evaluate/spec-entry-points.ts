@@ -4,6 +4,7 @@
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import {
   type IngressPathRule,
@@ -11,7 +12,6 @@ import {
   nginxAnnotationPrefix,
   rankHostMatch,
 } from '../../engine/ingress-rules.ts'
-import { memoizeByIdentity } from '../../input/completeness.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { ingressExposure } from './exposure.ts'

@@ -4,7 +4,7 @@
 
 import { keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import { assumedPods } from '@kubewire/kube-model/infer'
-import { memoizeByIdentity } from '../../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Input } from '../../input/input.ts'
 
 /**

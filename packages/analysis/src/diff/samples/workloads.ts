@@ -3,9 +3,9 @@
 // `memoizeByIdentity` caches a function's result by the identity of its argument.
 
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { buildCallees, type Callee, indexClientPods } from '../../engine/connections.ts'
 import { createExplainContext, type ExplainContext } from '../../engine/explain-context.ts'
-import { memoizeByIdentity } from '../../input/completeness.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'

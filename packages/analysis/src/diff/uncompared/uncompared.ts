@@ -5,7 +5,7 @@
 // `diff.harmlessValues` in kubewire.yaml.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../../input/completeness.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { leafDigests } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'

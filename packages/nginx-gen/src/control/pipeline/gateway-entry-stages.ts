@@ -10,6 +10,7 @@
 
 import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import {
   type EntrySource,
   printEntry,
@@ -19,7 +20,6 @@ import {
 import { rulesKey } from '../../generate/routing/gateway-keys.ts'
 import { renderRoute } from '../../generate/routing/gateway-rules.ts'
 import { challengeKeys } from '../../generate/routing/gateway-table.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { ServedListener, ServedRoute } from './gateway-tables.ts'
 import { byRank, type RouteRank, rankOf } from './route-precedence.ts'

@@ -11,11 +11,11 @@
 // are its parsed annotations.
 
 import { keyOf } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { errorHandling, substituteBackendPrefix } from '../../read/annotations/default-backend.ts'
 import { builtInFamilies } from '../../read/annotations/registry.ts'
 import { listHostClaims } from '../../read/claims/claims.ts'
 import { featureOf } from '../../read/model/annotation.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
 
 /** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */

@@ -10,10 +10,10 @@
 // `server-snippet`, goes into the *base configuration* (nginx.conf) instead.
 
 import { compareText, deepEqual } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { createNeedsListing, namesOfHosts, serverBlockPatterns } from '../../generate/routing/listed-names.ts'
 import { whyNoRouter } from '../../generate/routing/plan-hosts.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type ServerNamePattern } from '../../read/model/server.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import type { TranslatedHosts } from '../../read/translate/model-parts.ts'

@@ -2,8 +2,8 @@
 
 import { compareText, creationTimeMs, keyOf } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 
 /** The sort key of a route. */
 export interface RouteRank {

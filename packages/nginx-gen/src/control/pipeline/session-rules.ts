@@ -4,6 +4,7 @@
 // The lookups read the tables of the pipeline, which translates the cluster's objects into nginx configuration
 // incrementally. `memoizeByIdentity` caches a function's result for each argument.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { effectiveSourceRanges } from '../../generate/nginx-conf/gateway-streams.ts'
 import { listenerKey } from '../../generate/routing/gateway-keys.ts'
 import { gatewayEntriesOf } from '../../generate/routing/gateway-match.ts'
@@ -11,7 +12,6 @@ import type { RouteTable } from '../../generate/routing/table.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { parseOwnerAndServices } from '../../read/model/session.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { SessionRules, StreamHost } from '../sessions/session-rules.ts'

@@ -4,12 +4,12 @@
 // A *group* is a set of Ingresses that are translated together. `baseModel` describes nginx.conf, and so lacks the
 // hosts that Lua routes from shared memory.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { acmeSolverPaths } from '../../generate/routing/solver-paths.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
 import { aliasPatterns, matchesHost, type ServerNamePattern } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { TranslatedHosts } from '../../read/translate/model-parts.ts'
 import type { SessionRules, SessionServer } from '../sessions/session-rules.ts'

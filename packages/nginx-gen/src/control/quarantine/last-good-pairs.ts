@@ -4,8 +4,8 @@
 // Source: ingress-nginx 1.15 store/backend_ssl.go (syncSecret), which also keeps the old pair.
 
 import { type ObjectCollection, objectKey, type Problem, refOf, type Secret } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { readTlsSecret } from '../../read/translate/certificate-store.ts'
 
 /**

@@ -2,8 +2,8 @@
 // usual cause is a snippet: raw nginx configuration in an annotation such as `configuration-snippet`.
 
 import type { Ingress } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 
 /** The error that `nginx -t` reported. */
 export interface Rejection {

@@ -3,10 +3,10 @@
 // configuration change. The `session` parameter is what nginx recorded about the request, and `config` is the current
 // configuration.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { backendLabel, defaultBackendName } from '../../read/model/backend.ts'
 import { type Location, type Route, serviceRefOf } from '../../read/model/location.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import type { RequestSession } from '../../read/model/session.ts'
 import { isConnectedToService, isSessionOwner, type MatchingRule, noMatchSentinel } from './candidate.ts'

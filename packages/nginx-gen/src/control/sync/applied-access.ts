@@ -7,8 +7,8 @@
 // the configuration that nginx has loaded.
 
 import { deepEqual } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { routerPortKey } from '../../read/model/gateway-keys.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { RouteAttachment } from '../access/route-changes.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'

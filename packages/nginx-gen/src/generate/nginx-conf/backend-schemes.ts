@@ -1,5 +1,6 @@
 // Finds the protocols, as URL schemes, with which the locations of a model reach their backends.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { type BackendProtocol, backendProtocolFamily } from '../../read/annotations/backend-protocol.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'
 import { hasLua } from '../../read/flags/form.ts'
@@ -7,7 +8,6 @@ import { featureOf } from '../../read/model/annotation.ts'
 import { type Backend, defaultBackendName } from '../../read/model/backend.ts'
 import type { Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { Backends } from './static-balancing.ts'
 

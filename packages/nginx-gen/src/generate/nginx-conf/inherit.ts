@@ -2,6 +2,7 @@
 // that differ. nginx inherits all directives of one name together or not at all, so they are compared as a group. Used
 // when locations are rendered.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { ConfigNode, Directive } from '../../language/syntax/node.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
@@ -9,7 +10,6 @@ import { mirror } from '../../read/annotations/mirror.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 
 /** The directives of an outer block. Maps each directive name to the serialized arguments of all its occurrences. */

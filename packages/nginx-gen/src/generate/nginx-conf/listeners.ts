@@ -2,11 +2,11 @@
 // among the HTTP servers only the catch-all server has them.
 
 import { familyOf } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { type Argument, type ConfigNode, directive, list, literal, word } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 
 /** Renders the HTTP and HTTPS `listen` directives of the server for `host`. */

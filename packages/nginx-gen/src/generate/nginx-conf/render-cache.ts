@@ -4,11 +4,11 @@
 // `extraFamilies` are the annotations that a user's plug-in (an extension) adds.
 
 import { deepEqual } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hasLua } from '../../read/flags/form.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { ConfigPaths } from './paths.ts'
 import { hasCustomCatchAllTls } from './tls-context.ts'

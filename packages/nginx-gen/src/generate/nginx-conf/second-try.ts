@@ -4,11 +4,11 @@
 // is read, and with the location's just before the access checks. The location-level attempt is needed when a header
 // such as X-Forwarded-For is combined with SSL passthrough or with the PROXY protocol (see real-ip.ts).
 
+import { memoizeByIdentityAndInput } from '@kubewire/kube-model/internal'
 import { type Argument, type Block, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
-import { memoizeByIdentityAndInput } from '../../read/model/once-per-object.ts'
 import { type ClientAddressSource, passthroughHidesClient, renderLocationRealIp } from './real-ip.ts'
 
 /**

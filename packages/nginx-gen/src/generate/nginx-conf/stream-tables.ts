@@ -17,12 +17,12 @@
 // - `tcp-5432.client`: one such row, with the Gateway's client certificate for backends.
 
 import { joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hashText } from '../../language/encoding/hash.ts'
 import { whyDestinationForbidden } from '../../read/destinations/policy.ts'
 import { tracksOpenSessions } from '../../read/flags/form.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { printOwnerAndServices } from '../../read/model/session.ts'
 import type { StreamBackend, StreamTarget } from '../../read/model/stream.ts'
 import { keyPairFileName } from '../../read/model/tls.ts'

@@ -7,12 +7,12 @@
 // Lua can choose the certificate in two hooks: the ClientHello hook, and the later certificate hook. With
 // `--dynamic=false` there is no Lua, and a host with its own certificate needs a context.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { luaCertificateHook, luaClientHelloHook } from '../../read/annotations/lua-directives.ts'
 import { hasLua } from '../../read/flags/form.ts'
 import { selectsServerAtClientHello } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import type { ConfigPaths } from './paths.ts'
 

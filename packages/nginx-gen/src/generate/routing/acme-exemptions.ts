@@ -3,6 +3,7 @@
 // annotations.
 
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { basicAuth } from '../../read/annotations/basic-auth.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
@@ -10,7 +11,6 @@ import { acmeChallengePath } from '../../read/claims/claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { explicitlyDeniedRanges } from './gateway-snippets.ts'
 
 /**

@@ -6,8 +6,8 @@
 // rules for one route hostname.
 
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { MatchEntry, RulesEntry, ValueEntry } from './gateway-entry.ts'
 import { parseRulesEntry } from './gateway-entry-json.ts'
 import { challengeSocket, foreignHostKey, listenerKey, rejectedHostKey, rulesKey } from './gateway-keys.ts'

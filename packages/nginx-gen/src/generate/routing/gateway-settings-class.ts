@@ -8,11 +8,11 @@
 // annotations, which come from its ExtensionRef filters and its Gateway's policy. The directives for its "transport"
 // (filters, mirrors, retries and backend TLS) are then added by gateway-transport.ts.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { word } from '../../language/syntax/node.ts'
 import { backendProtocolFamily } from '../../read/annotations/backend-protocol.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { FeatureValues, Location, Route } from '../../read/model/location.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { renderLocationSettings } from '../nginx-conf/location.ts'
 import { emptyCatchAllServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
 import { type TargetTransport, withHeaderBuffer, withTransport } from './gateway-transport.ts'

@@ -13,10 +13,10 @@ import {
   type ResolvedListener,
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import { routerPortKey } from '../../read/model/gateway-keys.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { printEntry, splitEntryIntoParts } from './gateway-entry-parts.ts'
 import { challengeSocket, listenerKey, rulesKey } from './gateway-keys.ts'

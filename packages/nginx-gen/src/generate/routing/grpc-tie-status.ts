@@ -14,9 +14,9 @@ import {
   type ResolvedListener,
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { shadowedByHttpRouteType } from '@kubewire/kube-model/internal/gateway'
 import type { GatewayModel, GatewayPort } from '../../read/model/gateway.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { type CompetingMatch, hasAccessRules, httpMatchesByPath, keepsGrpcCalls, tiedHttpMatches } from './grpc-ties.ts'
 
 /** A listener that a GRPCRoute is attached to. */

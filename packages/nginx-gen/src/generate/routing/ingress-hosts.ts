@@ -3,9 +3,9 @@
 // challenges for the host.
 
 import { printRef } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import { defaultConfigPaths } from '../nginx-conf/paths.ts'
 import { whyNoGateways } from './gateway-snippets.ts'

@@ -5,6 +5,7 @@
 // A host needs a block if it has settings that nginx reads before the request arrives, that nginx supports only per
 // server, or that would behave differently in a named location.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Argument, ConfigNode } from '../../language/syntax/node.ts'
 import { captureGroupNames } from '../../language/syntax/snippet.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
@@ -12,7 +13,6 @@ import { aliasPatterns } from '../../read/claims/name-pattern.ts'
 import { hasLua } from '../../read/flags/form.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
 import { readsCaptures, whyNoNamedLocation, whySnippetsNeedServerBlocks } from './snippet-safety.ts'

@@ -4,8 +4,8 @@
 // CGI programs and nginx variables treat `X_Real_IP` and `X-Real-IP` alike, so a client could spoof a reserved header
 // by using underscores. `drop_aliases` in Lua therefore drops such spellings from a request.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { printConfig } from '../../language/syntax/print.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import type { ActionEntry } from './gateway-entry.ts'
 import type { SettingsClass } from './settings-class.ts'

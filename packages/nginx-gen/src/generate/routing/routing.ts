@@ -1,10 +1,10 @@
 // Builds the routing table, from which the Lua router serves hosts without a `server` block. Also collects the settings
 // classes that the routes use. Used by base-config.ts and by the controller's pipeline.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import { chooseConfigForm } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { renderLocationSettings } from '../nginx-conf/location.ts'
 import type { ConfigPaths } from '../nginx-conf/paths.ts'

@@ -2,9 +2,9 @@
 // and a Lua router matches the request's host, so the block's own name is not the matched host. References to
 // `$server_name` are therefore replaced by `$serving_name`, which is the host that the router matched.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { block, type ConfigNode, type ConfigTree, directive } from '../../language/syntax/node.ts'
 import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 
 /** Replaces `$server_name` by `$serving_name` in directives and snippets, but not in the arguments of a block. */
 export function withServingName(tree: ConfigTree): ConfigTree {

@@ -9,6 +9,7 @@
 // Gateway's *policy* is the annotations that its `parametersRef` applies to all its routes.
 
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { basicAuth } from '../../read/annotations/basic-auth.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
@@ -16,7 +17,6 @@ import { type Family, featureOf } from '../../read/model/annotation.ts'
 import type { GatewayPolicy } from '../../read/model/gateway.ts'
 import { isSetExplicitly } from '../../read/model/gateway-keys.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { findAccessRuleConflict, routeFeaturesOf, satisfiesAny, type TargetContext } from './access-rule-conflicts.ts'
 import { isAcmeSolverRule, withAcmeExemptions } from './acme-exemptions.ts'
 import { combinedRanges } from './combined-ranges.ts'

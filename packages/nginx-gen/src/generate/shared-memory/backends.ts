@@ -4,12 +4,12 @@
 // The field names must match those that lua/kubewire/backends.lua, certificates.lua and routes.lua read.
 
 import type { Problem } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { whyDestinationForbidden } from '../../read/destinations/policy.ts'
 import { type ControllerOptions, defaultControllerOptions } from '../../read/flags/controller-options.ts'
 import { type Backend, type Balancing, backendLabel, type CookieAffinity } from '../../read/model/backend.ts'
 import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Certificate } from '../../read/model/tls.ts'
 import { namesUnderWildcardAliases } from '../routing/alias-certificates.ts'
 import { listenerKey } from '../routing/gateway-keys.ts'

@@ -4,13 +4,13 @@
 // An nginx worker reports the checks that a session passed as tokens, such as `allowed:<hash of the list>`. Comparing
 // them with the tokens of the current rule shows which checks have changed since.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hashText } from '../../language/encoding/hash.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { ProtectionContext } from '../model/built-in-family.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { AddressListName } from './address-lists.ts'
 import { basicAuth } from './basic-auth.ts'
 import { externalAuth } from './external-auth.ts'

@@ -3,7 +3,7 @@
 // routing table generator and the offline analysis use it too.
 
 import { type Cidr, type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 
 /**
  * The name of a list of CIDRs and addresses: the allowlist or the denylist of an Ingress rule, or the ConfigMap key

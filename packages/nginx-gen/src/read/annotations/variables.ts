@@ -3,11 +3,11 @@
 // instead.
 
 import type { Ingress } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { definedVariables } from '../../language/syntax/snippet.ts'
 import { geoip2VariableNames } from '../config-map/geoip2.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { Annotation, ResolveContext } from '../model/annotation.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { generatedGroupName, listCaptureGroups } from './captures.ts'
 import { traceVariables } from './tracing.ts'
 

@@ -14,9 +14,9 @@
 
 import { groupBy } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { regexLiteralSuffix } from '../../language/values/literal-start.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { catchAllHost, type ServerNamePattern } from '../model/server.ts'
 
 export type { ServerNamePattern }

@@ -3,8 +3,8 @@
 
 import type { ConfigMap } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hashText } from '../../language/encoding/hash.ts'
-import { memoizeByIdentity } from './once-per-object.ts'
 import type { ConfigFile } from './tls.ts'
 
 /** Returns a file that concatenates the `ca.crt` of these ConfigMaps. */

@@ -11,11 +11,11 @@
 // Source: ingress-nginx 1.15 controller.go createUpstreams.
 
 import { type IngressBackend, type ObjectRef, type Problem, refOf, type Service } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { balancing } from '../annotations/balancing.ts'
 import { canary } from '../annotations/canary.ts'
 import { featureOf } from '../model/annotation.ts'
 import { type Backend, type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { addAuthBackends } from './auth-backends.ts'
 import { clusterIpEndpoints, firstPortEndpoints, serviceEndpoints } from './backend-endpoints.ts'
 import { describeMissingBackend, needsNoBackend } from './backend-use.ts'

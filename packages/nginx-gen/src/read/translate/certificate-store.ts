@@ -2,12 +2,12 @@
 // listeners are built.
 
 import type { ObjectRef, Secret } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { readCertificate } from '../../language/encoding/certificate.ts'
 import { keyMatches } from '../../language/encoding/embedded-key.ts'
 import { hashText } from '../../language/encoding/hash.ts'
 import type { KeyMatcher } from '../../language/encoding/key-matcher.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { Certificate } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
 

@@ -4,10 +4,10 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { ResolvedFilters, ResolvedRule } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { resourceLimits, whyTooLarge } from '../flags/budgets.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 
 /**
  * The estimated size of each host and each path of an Ingress, without annotations. It covers the first

@@ -13,6 +13,7 @@ import {
   isFault,
   type ResolveOptions,
 } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isCompleteBundle, readCertificate } from '../../language/encoding/certificate.ts'
 import { isValidPcre } from '../../language/values/compiles.ts'
 import { rewrite } from '../annotations/rewrite.ts'
@@ -20,7 +21,6 @@ import { type GatewayOptions, objectVersionKey, sharesAddress } from '../flags/g
 import { featureOf } from '../model/annotation.ts'
 import { extensionRefKey } from '../model/gateway-keys.ts'
 import { anchorRegex, retryableStatusCodes } from '../model/gateway-values.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { type CertificateOrError, createCertificateStore } from './certificate-store.ts'
 import type { ReadContext } from './drafts.ts'
 import { settingsBytes, whyRouteTooLarge } from './expanded-size.ts'

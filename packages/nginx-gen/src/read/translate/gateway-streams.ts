@@ -18,13 +18,13 @@ import {
   type ResolvedRoute,
   type ServiceBackend,
 } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isStreamListener, isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
 import { sourceRanges } from '../annotations/source-ranges.ts'
 import type { GatewayOptions } from '../flags/gateway-options.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { GatewayPassthrough, GatewayStream } from '../model/gateway.ts'
 import { caBundleFile } from '../model/gateway-values.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { StreamBackend, StreamTarget } from '../model/stream.ts'
 import type { Certificate } from '../model/tls.ts'
 import { collectReadyEndpoints, type EndpointSliceLookup } from './endpoints.ts'

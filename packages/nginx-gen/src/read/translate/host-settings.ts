@@ -2,13 +2,13 @@
 // exceptions: any Ingress can turn on SSL passthrough, and unusable client certificate settings in any Ingress make the
 // host deny all requests.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { clientCertificates } from '../annotations/client-certificates.ts'
 import { proxyTls } from '../annotations/proxy-tls.ts'
 import { serverAnnotations } from '../annotations/server.ts'
 import { snippets } from '../annotations/snippets.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { Server } from '../model/server.ts'
 import type { ParsedIngress } from './drafts.ts'
 

@@ -7,6 +7,7 @@
 // latest one that was valid, if there is one.
 
 import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hashText } from '../../language/encoding/hash.ts'
 import { parseValue } from '../../language/values/value-parser.ts'
 import type { NginxProblemCode } from '../../problem-codes.ts'
@@ -18,7 +19,6 @@ import { retiredAnnotations } from '../annotations/retired.ts'
 import type { RiskLevel } from '../config-map/security.ts'
 import { resourceLimits } from '../flags/budgets.ts'
 import type { Annotation, AnnotationFault, AnnotationReader, Family, ResolveContext } from '../model/annotation.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import { denialMarkerOf, hostProtectionOf } from './denial.ts'
 import type { ReadContext } from './drafts.ts'

@@ -1,6 +1,7 @@
 // Adapts parsed Ingress annotations (`features`) for use as the settings of a Gateway API route. Used for ExtensionRef
 // filters, for the policy of a Gateway, and for routes that have neither.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { balancing } from '../annotations/balancing.ts'
 import { proxy } from '../annotations/proxy.ts'
 import type { ProxyAnnotations } from '../annotations/proxy-render.ts'
@@ -8,7 +9,6 @@ import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { featureOf } from '../model/annotation.ts'
 import { explicitKeysFeature } from '../model/gateway-keys.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 
 /**
  * Records the `keys` of the access settings that the user wrote, under `explicitKeysFeature`. The parsed values alone

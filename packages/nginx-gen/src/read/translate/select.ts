@@ -15,9 +15,9 @@ import {
   type WithProblems,
   withProblems,
 } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { NginxProblemCode } from '../../problem-codes.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { findInvalidField } from './inspect-ingress.ts'
 
 /** The annotation that named an Ingress's class before `spec.ingressClassName` existed. */

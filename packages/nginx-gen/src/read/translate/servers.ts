@@ -6,12 +6,12 @@
 // Source: ingress-nginx 1.15 controller.go createServers and getBackendServers.
 
 import type { Problem } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { type AffinitySettings, affinity } from '../annotations/affinity.ts'
 import { serverAnnotations } from '../annotations/server.ts'
 import { wwwRedirect } from '../annotations/www-redirect.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { featureOf } from '../model/annotation.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { assignCatchAllBackend, defaultRootLocation } from './root-location.ts'

@@ -3,8 +3,8 @@
 // Source: ingress-nginx 1.15 controller.go createServers (SSL part) and extractTLSSecretName.
 
 import { compareText, type Problem, refOf } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { coversHost, matchesSubjectAltName } from '../../language/encoding/certificate.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { Server, WwwRedirect } from '../model/server.ts'
 import { catchAllHost } from '../model/server.ts'
 import { type Certificate, defaultCertificateId, type TlsModel } from '../model/tls.ts'

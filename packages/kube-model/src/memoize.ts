@@ -2,16 +2,16 @@
 // of Kubernetes objects here, because an update replaces the object. So when one of 5,000 Ingresses changes, only the
 // result for that one is recomputed.
 
-import { deepEqual } from '@kubewire/kube-model'
+import { deepEqual } from './deep-equal.ts'
 
 /** Memoizes `compute`, which must depend only on its argument. */
 export function memoizeByIdentity<K extends object, V>(compute: (object: K) => V): (object: K) => V {
-  const cache = new WeakMap<K, { readonly value: V }>()
+  const cache = new WeakMap<K, V>()
   return (object) => {
     const cached = cache.get(object)
-    if (cached !== undefined) return cached.value
+    if (cached !== undefined || cache.has(object)) return cached as V
     const value = compute(object)
-    cache.set(object, { value })
+    cache.set(object, value)
     return value
   }
 }
