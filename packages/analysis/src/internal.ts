@@ -30,19 +30,19 @@ export { type ChangedValues, compareDigests, titledListLines } from './diff/unco
 export { describeEditedRanges } from './diff/uncompared/edited-ranges.ts'
 export { canSuggestAsHarmless } from './diff/uncompared/may-be-harmless.ts'
 export { describeUnrenderedChanges } from './diff/uncompared/uncompared.ts'
+export { isK8sGatewayNxdomain } from './engine/dns/dns-failures.ts'
+export { furtherFailures, routedServices } from './engine/hop.ts'
+export { createServedPathLister, type ServedPath } from './engine/ingress/served-paths.ts'
 export {
   type CallerGroup,
   createServiceCallersLookup,
   type PortsWithCallers,
   type ServiceCallers,
-} from './engine/callers.ts'
-export { isK8sGatewayNxdomain } from './engine/dns-failures.ts'
-export { furtherFailures, routedServices } from './engine/hop.ts'
-export { explainOtherController } from './engine/other-controller.ts'
-export { listPublications, sampleUrl } from './engine/publications.ts'
+} from './engine/policy/callers.ts'
 export { parseConnectionTarget } from './engine/read-question.ts'
-export { findRequestUncertainty } from './engine/request-uncertainty.ts'
-export { createServedPathLister, type ServedPath } from './engine/served-paths.ts'
+export { explainOtherController } from './engine/web/other-controller.ts'
+export { listPublications, sampleUrl } from './engine/web/publications.ts'
+export { findRequestUncertainty } from './engine/web/request-uncertainty.ts'
 export { generateCurrentAssertions } from './explain/current-rules.ts'
 export { explainVerdict } from './explain/explain.ts'
 export { explainAuth } from './explain/explain-auth.ts'

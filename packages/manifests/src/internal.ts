@@ -12,23 +12,25 @@ export {
   type RepositoryConfig,
   readConfigAt,
   readNearestConfig,
-} from './config.ts'
-export { configSchema, diffSections, type ProjectSettings, severities } from './config-schema.ts'
-export { createFileIndex, type FileIndex } from './environment-files.ts'
-export type { FileFlags } from './find-files.ts'
-export { rejectUnusedHelmOptions } from './find-files.ts'
-export { findArtifactDirectories } from './flux-artifacts.ts'
-export { isInside, repositoryRoot } from './kustomizations.ts'
+} from './environments/config.ts'
+export { configSchema, diffSections, type ProjectSettings, severities } from './environments/config-schema.ts'
+export { createFileIndex, type FileIndex } from './environments/environment-files.ts'
+export { findArtifactDirectories } from './environments/flux-artifacts.ts'
 export {
   buildExclusionFilter,
   controllerOptionsIn,
   loadEnvironment,
   loadEnvironmentStrictly,
   requireRenderedEnvironment,
-} from './load-environment.ts'
-export { loadFiles } from './load-files.ts'
+} from './environments/load-environment.ts'
+export { proposeEnvironments } from './environments/propose-environments.ts'
+export type { UnreadFile } from './environments/unread-files.ts'
+export type { FileFlags } from './files/find-files.ts'
+export { rejectUnusedHelmOptions } from './files/find-files.ts'
+export { loadFiles } from './files/load-files.ts'
+export { validateObject } from './files/validate-object.ts'
+export { isInside, repositoryRoot } from './kustomizations.ts'
 export { loadPaths } from './load-manifests.ts'
-export { proposeEnvironments } from './propose-environments.ts'
 export { checkManifestSize, isChart, isDirectory, readFileText, unreadablePathError } from './read-file.ts'
 export {
   decodeValue,
@@ -40,7 +42,5 @@ export {
   scalar,
   sequenceOf,
 } from './schema.ts'
-export type { UnreadFile } from './unread-files.ts'
 export { UnstableFields } from './unstable/unstable-fields.ts'
-export { validateObject } from './validate-object.ts'
 export { isInstalled } from './workspace.ts'

@@ -1,11 +1,11 @@
 // `loadManifests`, the package's main function: turns paths into the `Input` that `@kubewire/analysis` takes.
 import { fileURLToPath } from 'node:url'
 import { ArgumentError, type Input } from '@kubewire/analysis'
-import { chooseEnvironment, type Environment, readConfigAt } from './config.ts'
-import { rejectUnusedHelmOptions } from './find-files.ts'
+import { chooseEnvironment, type Environment, readConfigAt } from './environments/config.ts'
+import { loadEnvironmentStrictly } from './environments/load-environment.ts'
+import { rejectUnusedHelmOptions } from './files/find-files.ts'
+import { loadFiles } from './files/load-files.ts'
 import { findKustomizationFile } from './kustomizations.ts'
-import { loadEnvironmentStrictly } from './load-environment.ts'
-import { loadFiles } from './load-files.ts'
 
 /** The options of `loadManifests`. */
 export interface ManifestOptions {

@@ -118,7 +118,7 @@ export { type AddressSources, statusAddresses } from './control/status/status-ad
 
 // Dynamic routing: the routing table, and the other data that Lua reads from shared memory
 
-export type { HostPlan } from './generate/routing/plan-hosts.ts'
+export type { HostPlan } from './generate/routing/hosts/plan-hosts.ts'
 export {
   createRoutedRenderer,
   type RoutedConfig,
@@ -126,9 +126,9 @@ export {
   readFrame,
   renderRouted,
 } from './generate/routing/render-routed.ts'
-export { matchRoute, type RoutedRequest, type RouteLookup, type RouteMatch } from './generate/routing/match.ts'
-export type { HostEntry, HostRoutes, RouteEntry } from './generate/routing/route.ts'
-export { lookupIn, type RouteTable } from './generate/routing/table.ts'
+export { matchRoute, type RoutedRequest, type RouteLookup, type RouteMatch } from './generate/routing/table/match.ts'
+export type { HostEntry, HostRoutes, RouteEntry } from './generate/routing/table/route.ts'
+export { lookupIn, type RouteTable } from './generate/routing/table/table.ts'
 export {
   backendTexts,
   type DynamicData,

@@ -6,7 +6,7 @@
 
 import type { SimulatedRequest, SourceNode, Trace } from '@kubewire/nginx-gen'
 import type { AddressFilter } from '../diff/evaluate/access-path.ts'
-import type { AuthRequirement } from '../engine/client.ts'
+import type { AuthRequirement } from '../engine/clients/client.ts'
 import { directivesNamed, firstArgumentOf, subrequestUrl } from './config-lookup.ts'
 import type { BlockLevels } from './directives.ts'
 

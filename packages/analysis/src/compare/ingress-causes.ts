@@ -9,7 +9,7 @@ import { type Decision, listHostClaims, simulateIngressesOnly } from '@kubewire/
 import type { RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import { notFoundAnswer } from '../diff/evaluate/answer.ts'
-import { printClient, rangesContain, sampleInternetAddress } from '../engine/client.ts'
+import { printClient, rangesContain, sampleInternetAddress } from '../engine/clients/client.ts'
 import type { InferredController } from '../input/find-controller.ts'
 import {
   attributeToVersionChanges,

@@ -7,7 +7,7 @@
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { annotations } from '@kubewire/nginx-gen'
-import { nginxAnnotationPrefix } from '../engine/ingress-rules.ts'
+import { nginxAnnotationPrefix } from '../engine/ingress/ingress-rules.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { leafDigests } from '../input/digest.ts'
 import { printObjectRef } from '../input/environments.ts'

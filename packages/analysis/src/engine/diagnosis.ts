@@ -5,7 +5,10 @@
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type Input, isUnreadableInput } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
+import { isExternalClient } from './clients/peers.ts'
+import { resolveClients } from './clients/resolve-clients.ts'
 import { followInEachCreationOrder } from './creation-orders.ts'
+import { simulateDnsLookup } from './dns/look-up.ts'
 import type { ExplainContext } from './explain-context.ts'
 import {
   bestByVerdict,
@@ -17,15 +20,12 @@ import {
   verdictOf,
 } from './hop.ts'
 import { runPlan } from './hops.ts'
-import { simulateDnsLookup } from './look-up.ts'
-import { resolveServiceName } from './named-service-step.ts'
-import { isExternalClient } from './peers.ts'
 import { nextStep, type PendingStep, type StepPlan, splitTraffic } from './plan.ts'
-import { buildWebRequest } from './proxy-service.ts'
-import { followPublishedHost } from './publications.ts'
-import { findPublishedPaths } from './published-paths.ts'
 import { parseConnectionTarget, type Question } from './read-question.ts'
-import { resolveClients } from './resolve-clients.ts'
+import { resolveServiceName } from './service/named-service-step.ts'
+import { buildWebRequest } from './web/controller-service.ts'
+import { followPublishedHost } from './web/publications.ts'
+import { findPublishedPaths } from './web/published-paths.ts'
 
 /**
  * Follows a connection and returns its hops. If the client is a workload with several distinct Pods, each is followed

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { deployment, node, pod } from '../testing/objects.ts'
+import { isExternalClient, peerAt, printPeer } from './clients/peers.ts'
 import { createExplainContext } from './explain-context.ts'
-import { isExternalClient, peerAt, printPeer } from './peers.ts'
-import { externalAddresses, externalDnsHostnames } from './service-addresses.ts'
+import { externalAddresses, externalDnsHostnames } from './service/service-addresses.ts'
 
 describe('a Service that the input lacks', () => {
   const [fails, unknown] = ['fails at service: Service', 'unknown at service: Service']

@@ -2,18 +2,18 @@
 // *step* is a function that simulates one part of the path, such as DNS or kube-proxy. Each step returns a `StepPlan`:
 // the hops that it produced, and the steps to run next. See docs/adding-a-hop.md.
 
-import { backendHop } from './backend-hop.ts'
-import { runAddressStep } from './destination.ts'
-import { runDnsStep } from './dns-hop.ts'
-import { runEndpointStep } from './endpoint-hop.ts'
+import { runDnsStep } from './dns/dns-hop.ts'
+import { runPublicNameStep } from './dns/public-name-step.ts'
 import type { ExplainContext } from './explain-context.ts'
 import type { Hop } from './hop.ts'
-import { runNamedServiceStep } from './named-service-step.ts'
 import type { PendingStep, StepInputs, StepPlan } from './plan.ts'
-import { runPolicyStep } from './policy-hop.ts'
-import { runPublicNameStep } from './public-name-step.ts'
-import { runServiceStep } from './service-hop.ts'
-import { runEntryPointStep, runRouteStep } from './web-hops.ts'
+import { runPolicyStep } from './policy/policy-hop.ts'
+import { runAddressStep } from './service/address-step.ts'
+import { runEndpointStep } from './service/endpoint-hop.ts'
+import { runNamedServiceStep } from './service/named-service-step.ts'
+import { runServiceStep } from './service/service-hop.ts'
+import { backendHop } from './web/backend-hop.ts'
+import { runEntryPointStep, runRouteStep } from './web/web-hops.ts'
 
 /**
  * The steps, in the order in which a connection reaches them. After `backend`, the connection goes through `service`

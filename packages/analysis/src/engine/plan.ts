@@ -7,10 +7,10 @@ import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { LoadBalancerScope } from '../input/access.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import type { Direction, Flow, FlowEnd } from '../policy/network-policy.ts'
+import type { SimulatedLookup } from './dns/look-up.ts'
 import { combineAlternatives, combineTrafficShares, type Hop } from './hop.ts'
-import type { SimulatedLookup } from './look-up.ts'
 import type { ConnectionTarget } from './read-question.ts'
-import type { BackendReference, WebRequest } from './web-request.ts'
+import type { BackendReference, WebRequest } from './web/web-request.ts'
 
 /** The input of each step, by step name. */
 export interface StepInputs {

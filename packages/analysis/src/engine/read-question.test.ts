@@ -3,10 +3,10 @@ import { ArgumentError } from '../errors.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { app, deployment, node, object, pod, withMetadata } from '../testing/objects.ts'
+import { printPeer } from './clients/peers.ts'
+import { resolveClients } from './clients/resolve-clients.ts'
 import { createExplainContext } from './explain-context.ts'
-import { printPeer } from './peers.ts'
 import { parseConnectionTarget } from './read-question.ts'
-import { resolveClients } from './resolve-clients.ts'
 
 const longest = `${'a'.repeat(63)}.`.repeat(3) + `${'a'.repeat(61)}.`
 

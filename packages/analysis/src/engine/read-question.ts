@@ -4,7 +4,7 @@
 import { type Ip, parseIp, quoteFound } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { parseRequestArguments } from '../layers/http-request.ts'
-import { type Credential, parseCredentials } from './client.ts'
+import { type Credential, parseCredentials } from './clients/client.ts'
 
 /** The connection that `explain` follows. */
 export interface Question {

@@ -3,10 +3,10 @@
 // port.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import { resolveClients } from '../engine/clients/resolve-clients.ts'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
-import { resolveClients } from '../engine/resolve-clients.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { quoteShellArg } from '../report/escape.ts'
 

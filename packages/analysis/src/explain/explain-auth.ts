@@ -2,6 +2,7 @@
 // the ingress controller.
 
 import { printRef } from '@kubewire/kube-model'
+import { resolveClients } from '../engine/clients/resolve-clients.ts'
 import { followInEachCreationOrder } from '../engine/creation-orders.ts'
 import { accountForUnreadInput, buildDiagnosis } from '../engine/diagnosis.ts'
 import { createExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
@@ -9,7 +10,6 @@ import { type Diagnosis, type Hop, unknownHop, verdictOf } from '../engine/hop.t
 import { runPlan } from '../engine/hops.ts'
 import { nextStep, splitTraffic } from '../engine/plan.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
-import { resolveClients } from '../engine/resolve-clients.ts'
 import { ArgumentError } from '../errors.ts'
 import { duplicateObjectRefs } from '../input/environments.ts'
 import { type Source, toInput } from '../input/to-input.ts'

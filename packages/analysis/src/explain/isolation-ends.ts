@@ -3,11 +3,11 @@
 // the input (`unseen`).
 
 import { keyOf, refOf, type Service } from '@kubewire/kube-model'
+import { peerOf, printPeer } from '../engine/clients/peers.ts'
+import { resolveClients } from '../engine/clients/resolve-clients.ts'
 import type { ExplainContext } from '../engine/explain-context.ts'
-import { resolveServiceName } from '../engine/named-service-step.ts'
-import { peerOf, printPeer } from '../engine/peers.ts'
-import { resolveClients } from '../engine/resolve-clients.ts'
-import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service-endpoints.ts'
+import { resolveServiceName } from '../engine/service/named-service-step.ts'
+import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service/service-endpoints.ts'
 import { ArgumentError } from '../errors.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 

@@ -3,7 +3,7 @@
 // address lists its source `ranges`.
 
 import { boundaryAddresses, sampleAddressesForCidrs } from '../diff/samples/clients.ts'
-import { sampleInternetAddress, samplePrivateAddresses } from '../engine/client.ts'
+import { sampleInternetAddress, samplePrivateAddresses } from '../engine/clients/client.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
 import type { Diagnosis } from '../engine/hop.ts'
 import type { Question } from '../engine/read-question.ts'

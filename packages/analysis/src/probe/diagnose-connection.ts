@@ -7,7 +7,7 @@
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import { failingHop, type Hop, unknownHop, verdictOf } from '../engine/hop.ts'
-import { describeUnreadyPod } from '../engine/pod-state.ts'
+import { describeUnreadyPod } from '../engine/service/pod-state.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { printCheck } from './commands.ts'
 import type { CandidateCauses } from './diagnose-backend.ts'

@@ -4,7 +4,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { failingHop, type Hop } from '../engine/hop.ts'
-import { nginxAnnotationPrefix } from '../engine/ingress-rules.ts'
+import { nginxAnnotationPrefix } from '../engine/ingress/ingress-rules.ts'
 import type { ResponseLimits } from '../engine/plan.ts'
 import { checkTimeoutSeconds } from './commands.ts'
 import type { ProbeReply } from './read-output.ts'

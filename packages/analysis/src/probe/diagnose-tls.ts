@@ -3,8 +3,8 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
-import { checkTlsSecretExists, describeServerNameMismatch } from '../engine/handshake.ts'
 import { failingHop, type Hop, unknownHop } from '../engine/hop.ts'
+import { checkTlsSecretExists, describeServerNameMismatch } from '../engine/web/handshake.ts'
 import { hostNameOf } from './commands.ts'
 import type { ProbeExchange } from './observe.ts'
 

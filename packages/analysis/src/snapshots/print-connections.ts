@@ -1,9 +1,9 @@
 // Prints which clients NetworkPolicy allows to reach each Service, as stable text for the snapshot tests of
 // `@kubewire/testing`.
 import { compareText } from '@kubewire/kube-model'
-import { buildCallees, evaluatePolicyAccess, indexClientPods, type PolicyAccess } from '../engine/connections.ts'
+import { peerOf } from '../engine/clients/peers.ts'
 import { createExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
-import { peerOf } from '../engine/peers.ts'
+import { buildCallees, evaluatePolicyAccess, indexClientPods, type PolicyAccess } from '../engine/policy/connections.ts'
 import type { Input } from '../input/input.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 

@@ -5,7 +5,7 @@
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { simulateController } from '@kubewire/nginx-gen/internal'
 import { createExplainContext } from '../engine/explain-context.ts'
-import { explainOtherController } from '../engine/other-controller.ts'
+import { explainOtherController } from '../engine/web/other-controller.ts'
 import { ArgumentError } from '../errors.ts'
 import { inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'

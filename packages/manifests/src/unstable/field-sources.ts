@@ -4,9 +4,9 @@
 import { basename } from 'node:path'
 import { digestOf, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
 import { groupBy, sortedEntries } from '@kubewire/kube-model'
-import { findIncludedTemplates, parseNamedTemplates } from '../chart-output.ts'
 import { fieldsOf } from '../fields.ts'
-import { mergeHelmValues } from '../release-values.ts'
+import { mergeHelmValues } from '../gitops/release-values.ts'
+import { findIncludedTemplates, parseNamedTemplates } from '../helm/chart-output.ts'
 import { actionsOf, linesBehindField, significantLines } from './template-lines.ts'
 
 /** What a chart or kustomization is rendered from. */

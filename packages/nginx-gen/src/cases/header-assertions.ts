@@ -1,6 +1,6 @@
 // Checks the header assertions of a test scenario against the trace of a simulated request. Used by simulate-probe.ts.
 
-import { headerRelaxationsOf } from '../generate/routing/gateway-headers.ts'
+import { headerRelaxationsOf } from '../generate/routing/gateway-conf/gateway-headers.ts'
 import type { Model } from '../read/model/model.ts'
 import type { RequestBranch } from '../simulate/simulate-controller.ts'
 import type { Trace } from '../simulate/trace.ts'

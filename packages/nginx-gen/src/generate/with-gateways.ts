@@ -24,11 +24,11 @@ import { listenersBySocket } from '../read/translate/gateway-sockets.ts'
 import { buildGatewayPassthroughs, buildGatewayStreams } from '../read/translate/gateway-streams.ts'
 import type { TranslationBase } from '../read/translate/model-parts.ts'
 import { backendCaFilesOf } from './nginx-conf/stream-backend-tls.ts'
-import { gatewayFaults, gatewayProblem } from './routing/gateway-problems.ts'
-import { withAllLostTies } from './routing/grpc-tie-status.ts'
-import { hasIngressHost, indexIngressHosts } from './routing/ingress-hosts.ts'
-import { withAllAccessConflicts, withAllShadowedConditions } from './routing/route-conflicts.ts'
-import { attachmentKeys, withAcmeChallenges } from './routing/solver-routes.ts'
+import { attachmentKeys, withAcmeChallenges } from './routing/acme/solver-routes.ts'
+import { gatewayFaults, gatewayProblem } from './routing/conflicts/gateway-problems.ts'
+import { withAllLostTies } from './routing/conflicts/grpc-tie-status.ts'
+import { withAllAccessConflicts, withAllShadowedConditions } from './routing/conflicts/route-conflicts.ts'
+import { hasIngressHost, indexIngressHosts } from './routing/hosts/ingress-hosts.ts'
 
 /**
  * Returns the translation with the Gateways' ports, streams, backends and problems added. The listeners and hostnames

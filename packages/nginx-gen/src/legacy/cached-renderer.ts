@@ -7,7 +7,7 @@
 import { deepEqual } from '@kubewire/kube-model'
 import { defaultCertificateFile, type StateRendererOptions } from '../control/quarantine/state-options.ts'
 import { createRenderer } from '../generate/nginx-conf/render.ts'
-import type { RunningSettingsClasses } from '../generate/routing/kept-classes.ts'
+import type { RunningSettingsClasses } from '../generate/routing/classes/kept-classes.ts'
 import { createRoutedRenderer, type RoutedConfig } from '../generate/routing/render-routed.ts'
 import { dynamicData } from '../generate/shared-memory/backends.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'

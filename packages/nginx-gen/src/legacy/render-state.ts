@@ -20,7 +20,7 @@ import {
 import { collectionOf } from '../control/quarantine/collection-of.ts'
 import { mainConfigMap, type SettingTexts, withLastGoodSettings } from '../control/quarantine/rejected-settings.ts'
 import type { NamedExtension, StateRendererOptions } from '../control/quarantine/state-options.ts'
-import type { RunningSettingsClasses } from '../generate/routing/kept-classes.ts'
+import type { RunningSettingsClasses } from '../generate/routing/classes/kept-classes.ts'
 import { backendTexts } from '../generate/shared-memory/backends.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
 import { createTranslator } from '../generate/translate-objects.ts'

@@ -20,7 +20,7 @@ import {
   wellFormed,
 } from '@kubewire/kube-model/gateway'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
-import { partCount, partKey, rulesKey } from '../generate/routing/gateway-keys.ts'
+import { partCount, partKey, rulesKey } from '../generate/routing/gateway-entries/gateway-keys.ts'
 import { backendTexts, type DynamicData, externalNames } from '../generate/shared-memory/backends.ts'
 import { type DataChange, settingsClassNamesIn } from '../generate/shared-memory/changes.ts'
 import type { GatewayModel } from '../read/model/gateway.ts'

@@ -5,7 +5,7 @@
 // `applyFiltersToTrace`.
 
 import type { HeaderChange } from '@kubewire/kube-model/gateway'
-import type { ActionEntry, CorsEntry } from '../generate/routing/gateway-entry.ts'
+import type { ActionEntry, CorsEntry } from '../generate/routing/gateway-entries/gateway-entry.ts'
 import { escapePath } from '../language/encoding/escape-path.ts'
 import { compilePattern } from '../language/values/pattern.ts'
 import type { LuaEffect } from './lua-port.ts'

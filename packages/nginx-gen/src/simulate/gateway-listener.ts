@@ -8,12 +8,16 @@
 import { objectKey } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { challengeSocket } from '../generate/routing/gateway-keys.ts'
-import { type GatewayMatch, type GatewayRequest, matchGateway } from '../generate/routing/gateway-match.ts'
-import { hasIngressHost } from '../generate/routing/ingress-hosts.ts'
-import { matchRoute } from '../generate/routing/match.ts'
-import { acmeSolverPaths } from '../generate/routing/solver-paths.ts'
-import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
+import { acmeSolverPaths } from '../generate/routing/acme/solver-paths.ts'
+import { challengeSocket } from '../generate/routing/gateway-entries/gateway-keys.ts'
+import {
+  type GatewayMatch,
+  type GatewayRequest,
+  matchGateway,
+} from '../generate/routing/gateway-entries/gateway-match.ts'
+import { hasIngressHost } from '../generate/routing/hosts/ingress-hosts.ts'
+import { matchRoute } from '../generate/routing/table/match.ts'
+import { lookupIn, type RouteTable } from '../generate/routing/table/table.ts'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import type { GatewayModel, GatewayPort } from '../read/model/gateway.ts'
 import { routerPortKey } from '../read/model/gateway-keys.ts'

@@ -4,10 +4,10 @@
 // In nginx, a Lua router looks the request up in the routing table, picks a target, sets its variables, and jumps to a
 // named location that all routes with equal settings share. Here a TypeScript function stands in for that Lua code.
 
-import type { TargetEntry } from '../generate/routing/gateway-entry.ts'
-import { computeRouteVariables } from '../generate/routing/match.ts'
-import { earlyResponseVariables } from '../generate/routing/settings-class.ts'
-import { lookupIn } from '../generate/routing/table.ts'
+import { earlyResponseVariables } from '../generate/routing/classes/settings-class.ts'
+import type { TargetEntry } from '../generate/routing/gateway-entries/gateway-entry.ts'
+import { computeRouteVariables } from '../generate/routing/table/match.ts'
+import { lookupIn } from '../generate/routing/table/table.ts'
 import type { GatewayPort } from '../read/model/gateway.ts'
 import type { Model } from '../read/model/model.ts'
 import { applyFiltersBeforeProxy, applyFiltersToTrace } from './gateway-action.ts'

@@ -14,8 +14,8 @@
 //   $route_host            the entry of the routing table that the router chose
 //   $route_data            the key of another entry, with further settings of the route
 
-import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
-import { earlyResponseVariables } from '../generate/routing/settings-class.ts'
+import { earlyResponseVariables } from '../generate/routing/classes/settings-class.ts'
+import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/table/match.ts'
 import { backendLabel, defaultBackendName, qualifiedBackendName } from '../read/model/backend.ts'
 import { normalizeHostHeader } from './request.ts'
 import { applyRouteData } from './route-data.ts'

@@ -2,8 +2,8 @@
 // imitates that code in TypeScript. This file gives it the data that a running nginx would have in shared memory, taken
 // from a `Model`: the hosts, backends and certificates computed from the cluster's objects.
 
-import { namesUnderWildcardAliases } from '../generate/routing/alias-certificates.ts'
-import type { RouteLookup } from '../generate/routing/match.ts'
+import { namesUnderWildcardAliases } from '../generate/routing/hosts/alias-certificates.ts'
+import type { RouteLookup } from '../generate/routing/table/match.ts'
 import type { Model } from '../read/model/model.ts'
 import { servingBackends } from './canary.ts'
 import { kubewireLua, type LuaPort } from './lua-port.ts'

@@ -1,7 +1,7 @@
 // Applies a route's allowed and denied client addresses and its CORS origins to a simulated request. These settings are
 // not in nginx.conf, but in a routing table in shared memory. In nginx, lua/kubewire/route_data.lua applies them.
 
-import type { RouteLookup } from '../generate/routing/match.ts'
+import type { RouteLookup } from '../generate/routing/table/match.ts'
 import { directive, literal } from '../language/syntax/node.ts'
 import { compilePattern } from '../language/values/pattern.ts'
 import type { RouteData } from '../read/model/route-data.ts'

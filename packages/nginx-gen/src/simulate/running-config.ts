@@ -3,10 +3,10 @@
 // for the translated objects of a cluster.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import type { RouteLookup } from '../generate/routing/match.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
-import type { HostEntry } from '../generate/routing/route.ts'
-import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
+import type { RouteLookup } from '../generate/routing/table/match.ts'
+import type { HostEntry } from '../generate/routing/table/route.ts'
+import { lookupIn, type RouteTable } from '../generate/routing/table/table.ts'
 import { withRouteData } from '../read/flags/form.ts'
 import type { Model } from '../read/model/model.ts'
 import type { LuaPort } from './lua-port.ts'

@@ -9,8 +9,8 @@
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/explain-context.ts'
-import { listPublications, type Publication } from '../../engine/publications.ts'
 import { parseConnectionTarget } from '../../engine/read-question.ts'
+import { listPublications, type Publication } from '../../engine/web/publications.ts'
 import type { Input } from '../../input/input.ts'
 import { classifyDifference } from '../classify/classify.ts'
 import { buildWitness, type SampleDescription } from '../classify/witness.ts'

@@ -9,7 +9,7 @@
 // `question`, and its `witness` is an example that demonstrates the change.
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
-import type { Callee } from '../../engine/connections.ts'
+import type { Callee } from '../../engine/policy/connections.ts'
 import type { Input } from '../../input/input.ts'
 import { classifyDifference } from '../classify/classify.ts'
 import { buildWitness, printFromArgument } from '../classify/witness.ts'

@@ -9,8 +9,8 @@
 // names the object, and its `portLabel` the port.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
-import { type Client, isPrivateAddress, printClient } from '../../engine/client.ts'
-import { listPublications } from '../../engine/publications.ts'
+import { type Client, isPrivateAddress, printClient } from '../../engine/clients/client.ts'
+import { listPublications } from '../../engine/web/publications.ts'
 import type { Input } from '../../input/input.ts'
 import { classifyDifference } from '../classify/classify.ts'
 import { sampleClientAddresses, sampleClientsAt } from '../classify/compare-host.ts'

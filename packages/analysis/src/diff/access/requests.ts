@@ -7,7 +7,7 @@
 
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Server } from '@kubewire/nginx-gen'
-import { checkVendorRoutes, possibleExactHostHop } from '../../engine/unserved-host.ts'
+import { checkVendorRoutes, possibleExactHostHop } from '../../engine/web/unserved-host.ts'
 import { servedRules } from '../../input/served-routes.ts'
 import { classifyHost, type RequestFinding } from '../classify/compare-host.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'

@@ -7,7 +7,7 @@
 // paths.
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import { type Client, sampleInternetAddress } from '../../engine/client.ts'
+import { type Client, sampleInternetAddress } from '../../engine/clients/client.ts'
 import { type AccessPath, addressFiltersOf, evaluateClientAccess } from '../evaluate/access-path.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import type { PathsByEntryPoint, RequestEvaluator } from '../evaluate/entry-points.ts'

@@ -4,7 +4,7 @@
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { annotations, type SimulatedRequest, settings } from '@kubewire/nginx-gen'
-import { type Client, isPrivateAddress, rangesContain, samplePrivateAddresses } from '../../engine/client.ts'
+import { type Client, isPrivateAddress, rangesContain, samplePrivateAddresses } from '../../engine/clients/client.ts'
 import { leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations } from '../../input/vendor-annotations.ts'

@@ -10,7 +10,7 @@ import {
   printUnmetRequirement,
   rangesContain,
   unmetRequirement,
-} from '../../engine/client.ts'
+} from '../../engine/clients/client.ts'
 import { type AccessAnswer, type Guard, matchingGuard, mayBeAdmitted, notFoundAnswer } from './answer.ts'
 
 /** One network path that a request or connection may take, with the conditions that a client must meet to use it. */

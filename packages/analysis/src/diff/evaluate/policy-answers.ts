@@ -3,7 +3,7 @@
 // Called by access/connections.ts.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { type Callee, evaluatePolicyAccess } from '../../engine/connections.ts'
+import { type Callee, evaluatePolicyAccess } from '../../engine/policy/connections.ts'
 import {
   allMatch,
   type Direction,

@@ -4,7 +4,7 @@
 import { joinHostPort, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname, type GatewaySnapshot, type ResolvedListener, wellFormed } from '@kubewire/kube-model/gateway'
 import { isTerminatingTlsListener, listenerId } from '@kubewire/kube-model/internal/gateway'
-import { findPortByNumber } from '../../engine/service-addresses.ts'
+import { findPortByNumber } from '../../engine/service/service-addresses.ts'
 import { hasInternalLoadBalancer } from '../../input/access.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { describeHostPorts } from '../../input/host-ports.ts'

@@ -11,7 +11,7 @@ import {
   listIngressPathRules,
   nginxAnnotationPrefix,
   rankHostMatch,
-} from '../../engine/ingress-rules.ts'
+} from '../../engine/ingress/ingress-rules.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { ingressExposure } from './exposure.ts'

@@ -21,7 +21,7 @@ import {
   type Server,
   settings as settingDefinitions,
 } from '@kubewire/nginx-gen'
-import { listIngressPathRules } from '../../engine/ingress-rules.ts'
+import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { effectPerField } from '../report/effect.ts'

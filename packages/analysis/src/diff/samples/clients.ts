@@ -10,7 +10,7 @@ import {
   rangesContain,
   sampleInternetAddress,
   satisfiesRequirement,
-} from '../../engine/client.ts'
+} from '../../engine/clients/client.ts'
 
 const outsideIPv6Address = '2001:db8::99'
 

@@ -5,7 +5,7 @@
 import type { Ingress } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
 import { type Backend, backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
-import { listIngressPathRules } from '../../engine/ingress-rules.ts'
+import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import { regexExample } from '../../layers/regex-example.ts'
 import {
   corsConditions,

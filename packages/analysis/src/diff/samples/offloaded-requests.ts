@@ -2,7 +2,7 @@
 // arrive through a proxy: a load balancer that terminates ("offloads") TLS and sets `X-Forwarded-Proto`.
 
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
-import { rangesContain } from '../../engine/client.ts'
+import { rangesContain } from '../../engine/clients/client.ts'
 import { sampleAddressesForCidrs, uniqueByJsonKey } from './clients.ts'
 import type { HostRequests } from './sample-requests.ts'
 

@@ -4,8 +4,8 @@
 // the old and on the new side. A workload is covered even if it has no Service.
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
-import { rangesContain } from '../../engine/client.ts'
-import { peerOf } from '../../engine/peers.ts'
+import { rangesContain } from '../../engine/clients/client.ts'
+import { peerOf } from '../../engine/clients/peers.ts'
 import {
   type Direction,
   type FlowEnd,

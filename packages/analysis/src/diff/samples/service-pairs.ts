@@ -3,8 +3,8 @@
 // input. Clients and Service ports from the input are paired only if they exist on both sides.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
-import { dnsAndInternetCallees } from '../../engine/connections.ts'
-import { peerOf } from '../../engine/peers.ts'
+import { peerOf } from '../../engine/clients/peers.ts'
+import { dnsAndInternetCallees } from '../../engine/policy/connections.ts'
 import type { Direction, FlowEnd } from '../../policy/network-policy.ts'
 import type { WorkloadIndex } from './workloads.ts'
 

@@ -4,8 +4,8 @@
 
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { buildCallees, type Callee, indexClientPods } from '../../engine/connections.ts'
 import { createExplainContext, type ExplainContext } from '../../engine/explain-context.ts'
+import { buildCallees, type Callee, indexClientPods } from '../../engine/policy/connections.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'

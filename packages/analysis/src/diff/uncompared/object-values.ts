@@ -2,7 +2,7 @@
 // simulate. It compares digests of their values between the old and the new input (the two sides).
 
 import type { KubeObject } from '@kubewire/kube-model'
-import { nginxAnnotationPrefix } from '../../engine/ingress-rules.ts'
+import { nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { digestOf } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'

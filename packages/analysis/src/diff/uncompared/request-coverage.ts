@@ -3,7 +3,7 @@
 
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import type { Gateway, GatewayRoute } from '@kubewire/kube-model/gateway'
-import { listIngressPathRules, nginxAnnotationPrefix } from '../../engine/ingress-rules.ts'
+import { listIngressPathRules, nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { unservedObjects, unsimulatedIngresses } from '../evaluate/served-objects.ts'

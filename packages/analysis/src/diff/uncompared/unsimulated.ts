@@ -8,7 +8,7 @@
 import { type ConfigMap, type Ingress, keyOf } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
-import { nginxAnnotationPrefix } from '../../engine/ingress-rules.ts'
+import { nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import { type ChangedValues, titledListLines } from './changed-values.ts'
 import { compareObjectValues, type ObjectValues } from './object-values.ts'

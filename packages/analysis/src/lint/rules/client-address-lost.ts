@@ -2,7 +2,7 @@
 // controller replaces the client's address with a node's.
 
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
-import { printSnatWarning, servicesExposingNginx, servicesWithSnat } from '../../engine/client-address.ts'
+import { printSnatWarning, servicesExposingNginx, servicesWithSnat } from '../../engine/clients/client-address.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { nginxModelOf } from '../translation-of.ts'
 

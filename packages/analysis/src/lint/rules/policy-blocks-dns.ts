@@ -2,7 +2,7 @@
 // queries that it needs for them.
 
 import { printRef } from '@kubewire/kube-model'
-import { peerOf } from '../../engine/peers.ts'
+import { peerOf } from '../../engine/clients/peers.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { type NetworkPolicy, type PolicyRule, policyRulesOf, typicalDnsPod } from '../../policy/network-policy.ts'

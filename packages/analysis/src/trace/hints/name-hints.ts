@@ -3,9 +3,9 @@
 
 import type { QueryExplanation } from '@kubewire/dns-core'
 import type { Explanation } from '@kubewire/kube-model'
+import { simulateDnsLookup } from '../../engine/dns/look-up.ts'
 import type { ExplainContext } from '../../engine/explain-context.ts'
 import { runPlan } from '../../engine/hops.ts'
-import { simulateDnsLookup } from '../../engine/look-up.ts'
 import { nextStep } from '../../engine/plan.ts'
 import { parseConnectionTarget } from '../../engine/read-question.ts'
 import { similarServices } from '../../input/similar-services.ts'

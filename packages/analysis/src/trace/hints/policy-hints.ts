@@ -3,12 +3,12 @@
 
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
+import { peerAt } from '../../engine/clients/peers.ts'
 import { createExplainContext } from '../../engine/explain-context.ts'
 import { combineTrafficShares, decidingHop } from '../../engine/hop.ts'
 import { runPlan } from '../../engine/hops.ts'
-import { peerAt } from '../../engine/peers.ts'
 import { planEndpointArrival } from '../../engine/plan.ts'
-import { servicesWithAddress } from '../../engine/service-addresses.ts'
+import { servicesWithAddress } from '../../engine/service/service-addresses.ts'
 import type { Input } from '../../input/input.ts'
 
 /**

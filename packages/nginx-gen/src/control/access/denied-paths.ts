@@ -10,9 +10,14 @@
 // map a path to a position in its `routes` list, and here each element of `routes` says whether that path is denied.
 
 import type { ResolvedMatch } from '@kubewire/kube-model/gateway'
-import type { MatchEntry, RulesEntry } from '../../generate/routing/gateway-entry.ts'
-import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from '../../generate/routing/path-index.ts'
-import { toPathPattern } from '../../generate/routing/split.ts'
+import { toPathPattern } from '../../generate/routing/classes/split.ts'
+import type { MatchEntry, RulesEntry } from '../../generate/routing/gateway-entries/gateway-entry.ts'
+import {
+  type IndexedPath,
+  type IndexedRoute,
+  indexPaths,
+  type PathIndex,
+} from '../../generate/routing/table/path-index.ts'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { anchorRegex } from '../../read/model/gateway-values.ts'
 import type { Server } from '../../read/model/server.ts'

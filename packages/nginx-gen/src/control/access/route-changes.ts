@@ -7,7 +7,7 @@
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { ResolvedMatch, ResolvedRoute, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
-import { resolveEffectiveTarget } from '../../generate/routing/target-features.ts'
+import { resolveEffectiveTarget } from '../../generate/routing/gateway-entries/target-features.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { GatewayModel, GatewayPort } from '../../read/model/gateway.ts'
 import { extensionRefKey, gatewayBackendName, isSetExplicitly } from '../../read/model/gateway-keys.ts'

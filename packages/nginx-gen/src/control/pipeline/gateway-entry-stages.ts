@@ -16,10 +16,10 @@ import {
   printEntry,
   type RouteMatches,
   splitEntryIntoParts,
-} from '../../generate/routing/gateway-entry-parts.ts'
-import { rulesKey } from '../../generate/routing/gateway-keys.ts'
-import { renderRoute } from '../../generate/routing/gateway-rules.ts'
-import { challengeKeys } from '../../generate/routing/gateway-table.ts'
+} from '../../generate/routing/gateway-entries/gateway-entry-parts.ts'
+import { rulesKey } from '../../generate/routing/gateway-entries/gateway-keys.ts'
+import { renderRoute } from '../../generate/routing/gateway-entries/gateway-rules.ts'
+import { challengeKeys } from '../../generate/routing/gateway-entries/gateway-table.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { ServedListener, ServedRoute } from './gateway-tables.ts'
 import { byRank, type RouteRank, rankOf } from './route-precedence.ts'

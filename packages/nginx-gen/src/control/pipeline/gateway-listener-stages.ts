@@ -22,9 +22,9 @@ import {
   policiesWithAncestors,
   resolveClassesAndGateways,
 } from '@kubewire/kube-model/internal/gateway'
-import { invalidSharedListeners } from '../../generate/routing/gateway-placeholders.ts'
-import { gatewayFaults } from '../../generate/routing/gateway-problems.ts'
-import { findIngressHost } from '../../generate/routing/ingress-hosts.ts'
+import { gatewayFaults } from '../../generate/routing/conflicts/gateway-problems.ts'
+import { invalidSharedListeners } from '../../generate/routing/gateway-entries/gateway-placeholders.ts'
+import { findIngressHost } from '../../generate/routing/hosts/ingress-hosts.ts'
 import { buildListenerClaimants, isMultiTenant } from '../../read/claims/gateway-claims.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'

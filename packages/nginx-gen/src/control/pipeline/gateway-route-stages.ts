@@ -18,8 +18,8 @@ import {
   resolveRoute,
   type routeKinds,
 } from '@kubewire/kube-model/internal/gateway'
-import { rejectedHostEntries } from '../../generate/routing/gateway-placeholders.ts'
-import { namesOfRoute } from '../../generate/routing/listed-names.ts'
+import { rejectedHostEntries } from '../../generate/routing/gateway-entries/gateway-placeholders.ts'
+import { namesOfRoute } from '../../generate/routing/hosts/listed-names.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import { anchoredRouteRegexes } from '../../read/model/gateway-values.ts'
 import type { ExtensionRefCache } from '../../read/translate/gateway-extensions.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseRulesEntry } from '../../generate/routing/gateway-entry-json.ts'
+import { parseRulesEntry } from '../../generate/routing/gateway-entries/gateway-entry-json.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { acceptPipelineOutput, desiredNginxState, problemsOf } from '../../testing/sync-checks.ts'

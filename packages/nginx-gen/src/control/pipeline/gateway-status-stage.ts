@@ -6,7 +6,7 @@
 // because their status depends on the HTTPRoutes with the same hostname.
 
 import { type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
-import { competingMatchesOf, withLostTies } from '../../generate/routing/grpc-tie-status.ts'
+import { competingMatchesOf, withLostTies } from '../../generate/routing/conflicts/grpc-tie-status.ts'
 import { emptyResolution, type GatewayStageContext, reportGatewayErrors, type ServedRoute } from './gateway-tables.ts'
 import { byPrecedence } from './route-precedence.ts'
 

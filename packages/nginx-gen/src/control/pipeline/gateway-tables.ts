@@ -12,7 +12,7 @@
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import type { GatewayResolution, ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
 import type { AttachableListener, RouteResolverContext } from '@kubewire/kube-model/internal/gateway'
-import { gatewayProblem } from '../../generate/routing/gateway-problems.ts'
+import { gatewayProblem } from '../../generate/routing/conflicts/gateway-problems.ts'
 import type {
   AcmeChallenge,
   GatewayModel,

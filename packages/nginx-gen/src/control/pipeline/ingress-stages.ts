@@ -11,8 +11,8 @@
 
 import { compareText, deepEqual } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { createNeedsListing, namesOfHosts, serverBlockPatterns } from '../../generate/routing/listed-names.ts'
-import { whyNoRouter } from '../../generate/routing/plan-hosts.ts'
+import { createNeedsListing, namesOfHosts, serverBlockPatterns } from '../../generate/routing/hosts/listed-names.ts'
+import { whyNoRouter } from '../../generate/routing/hosts/plan-hosts.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
 import { catchAllHost, type ServerNamePattern } from '../../read/model/server.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'

@@ -9,9 +9,9 @@
 
 import { deepEqual, type Ingress, type Problem, printProblem } from '@kubewire/kube-model'
 import type { ListenerRejection } from '@kubewire/kube-model/internal/gateway'
-import type { IngressHost } from '../../generate/routing/ingress-hosts.ts'
-import type { SettingsClass } from '../../generate/routing/settings-class.ts'
-import type { RouteTable } from '../../generate/routing/table.ts'
+import type { SettingsClass } from '../../generate/routing/classes/settings-class.ts'
+import type { IngressHost } from '../../generate/routing/hosts/ingress-hosts.ts'
+import type { RouteTable } from '../../generate/routing/table/table.ts'
 import { type DynamicData, dynamicData } from '../../generate/shared-memory/backends.ts'
 import { storedBytes } from '../../generate/shared-memory/dictionary-sizes.ts'
 import type { HostClaimant } from '../../read/claims/claims.ts'

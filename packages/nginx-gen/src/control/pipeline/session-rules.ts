@@ -6,9 +6,9 @@
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { effectiveSourceRanges } from '../../generate/nginx-conf/gateway-streams.ts'
-import { listenerKey } from '../../generate/routing/gateway-keys.ts'
-import { gatewayEntriesOf } from '../../generate/routing/gateway-match.ts'
-import type { RouteTable } from '../../generate/routing/table.ts'
+import { listenerKey } from '../../generate/routing/gateway-entries/gateway-keys.ts'
+import { gatewayEntriesOf } from '../../generate/routing/gateway-entries/gateway-match.ts'
+import type { RouteTable } from '../../generate/routing/table/table.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import type { Model } from '../../read/model/model.ts'

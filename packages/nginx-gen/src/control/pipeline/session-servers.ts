@@ -5,7 +5,7 @@
 // hosts that Lua routes from shared memory.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { acmeSolverPaths } from '../../generate/routing/solver-paths.ts'
+import { acmeSolverPaths } from '../../generate/routing/acme/solver-paths.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
 import { aliasPatterns, matchesHost, type ServerNamePattern } from '../../read/claims/name-pattern.ts'

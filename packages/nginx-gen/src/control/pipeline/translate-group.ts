@@ -5,8 +5,8 @@
 // *base configuration* (nginx.conf) instead.
 
 import { objectKey, type Problem } from '@kubewire/kube-model'
-import { indexIngressHosts } from '../../generate/routing/ingress-hosts.ts'
-import { wwwRedirectsNeedBlocks } from '../../generate/routing/plan-hosts.ts'
+import { indexIngressHosts } from '../../generate/routing/hosts/ingress-hosts.ts'
+import { wwwRedirectsNeedBlocks } from '../../generate/routing/hosts/plan-hosts.ts'
 import { buildRoutingTable } from '../../generate/routing/routing.ts'
 import { errorHandling } from '../../read/annotations/default-backend.ts'
 import { serverAnnotations } from '../../read/annotations/server.ts'

@@ -8,9 +8,9 @@
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, type RuleTarget } from '@kubewire/kube-model/gateway'
-import type { MatchEntry } from '../../generate/routing/gateway-entry.ts'
-import { listenerKey } from '../../generate/routing/gateway-keys.ts'
-import { type GatewayMatch, matchGatewayEntries } from '../../generate/routing/gateway-match.ts'
+import type { MatchEntry } from '../../generate/routing/gateway-entries/gateway-entry.ts'
+import { listenerKey } from '../../generate/routing/gateway-entries/gateway-keys.ts'
+import { type GatewayMatch, matchGatewayEntries } from '../../generate/routing/gateway-entries/gateway-match.ts'
 import type { RequestSession } from '../../read/model/session.ts'
 import { isConnectedToService, isSessionOwner, type MatchingRule } from './candidate.ts'
 import type { SessionDenial } from './refusal.ts'

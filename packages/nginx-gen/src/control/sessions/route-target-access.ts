@@ -3,7 +3,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
-import { resolveEffectiveTarget } from '../../generate/routing/target-features.ts'
+import { resolveEffectiveTarget } from '../../generate/routing/gateway-entries/target-features.ts'
 import { readAccessRequirements } from '../../read/annotations/access-requirements.ts'
 import { extensionRefKey } from '../../read/model/gateway-keys.ts'
 import { printOwnerAndServices, type RequestSession } from '../../read/model/session.ts'

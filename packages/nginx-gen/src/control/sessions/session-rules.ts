@@ -6,7 +6,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRule } from '@kubewire/kube-model/gateway'
-import type { RulesEntry } from '../../generate/routing/gateway-entry.ts'
+import type { RulesEntry } from '../../generate/routing/gateway-entries/gateway-entry.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { GatewayPort, GatewayStream } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'

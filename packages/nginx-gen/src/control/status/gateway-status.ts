@@ -16,9 +16,9 @@ import {
   type ResolvedGateway,
   type StatusUpdate,
 } from '@kubewire/kube-model/gateway'
-import { hasCatchAllIngress } from '../../generate/routing/gateway-servers.ts'
-import { whyNoGateways } from '../../generate/routing/gateway-snippets.ts'
-import { withAllShadowedConditions } from '../../generate/routing/route-conflicts.ts'
+import { withAllShadowedConditions } from '../../generate/routing/conflicts/route-conflicts.ts'
+import { hasCatchAllIngress } from '../../generate/routing/gateway-conf/gateway-servers.ts'
+import { whyNoGateways } from '../../generate/routing/gateway-conf/gateway-snippets.ts'
 import type { NginxState } from '../../generate/shared-memory/changes.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'

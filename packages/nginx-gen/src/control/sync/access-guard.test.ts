@@ -2,7 +2,7 @@
 // nginx.
 
 import { expect, it } from 'vitest'
-import { candidateRoutes } from '../../generate/routing/path-index.ts'
+import { candidateRoutes } from '../../generate/routing/table/path-index.ts'
 import { FailingMachine } from '../../testing/failing-machine.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'

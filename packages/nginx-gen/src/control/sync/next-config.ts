@@ -3,7 +3,7 @@
 // reload. So `NextConfig` copies the data that matches its nginx.conf, and `addPushedChange` adds the changes that the
 // controller pushes to the running workers in the meantime.
 
-import type { SettingsClass } from '../../generate/routing/settings-class.ts'
+import type { SettingsClass } from '../../generate/routing/classes/settings-class.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import type { DataChange } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'

@@ -10,7 +10,7 @@
 // denied. In this file, `running` is what nginx has loaded, and `wanted` is what the cluster asks for.
 
 import { groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
-import { parseRulesEntry } from '../../generate/routing/gateway-entry-json.ts'
+import { parseRulesEntry } from '../../generate/routing/gateway-entries/gateway-entry-json.ts'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import {

@@ -4,7 +4,7 @@
 // to record it as delivered, and a table's `uncommittedChanges()` lists the entries that differ from their committed
 // value. Here, only `preparePreReloadChange` commits values.
 //
-// The keys of the routing table, `sharedDictData.routes`, have these forms (see generate/routing/gateway-keys.ts):
+// The keys of the routing table, `sharedDictData.routes`, have these forms (see generate/routing/gateway-entries/gateway-keys.ts):
 //
 // - `shop.example`: an Ingress host. `_` is the catch-all host.
 // - `Rhttp *.example shop.example`: Gateway API rules, by scheme or port, listener hostname and route hostname.

@@ -13,7 +13,7 @@ import {
   httpRoute,
   simpleIngress,
 } from '../../testing/sync-objects.ts'
-import { matchGateway } from './gateway-match.ts'
+import { matchGateway } from './gateway-entries/gateway-match.ts'
 
 const host = 'pay.own.example'
 const pair = (key, tlsKey = pem.key) => secret(key, { 'tls.crt': pem.certificate, 'tls.key': tlsKey })

@@ -10,10 +10,10 @@ import type { ConfigTree } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../nginx-conf/paths.ts'
 import { renderBaseConfig, renderCompleteConfig } from './base-config.ts'
-import { createSettingsClassKeeper } from './kept-classes.ts'
-import type { HostPlan } from './plan-hosts.ts'
+import { createSettingsClassKeeper } from './classes/kept-classes.ts'
+import type { HostPlan } from './hosts/plan-hosts.ts'
 import { createRoutingContext, type RoutingContext } from './routing.ts'
-import type { RouteTable } from './table.ts'
+import type { RouteTable } from './table/table.ts'
 
 /** An nginx.conf with dynamic routing, and the routing table that its Lua router reads. */
 export interface RoutedConfig {

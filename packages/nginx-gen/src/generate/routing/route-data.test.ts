@@ -12,7 +12,7 @@ import {
 } from '../../testing/sync-objects.ts'
 import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
-import { lookupIn } from './table.ts'
+import { lookupIn } from './table/table.ts'
 
 const options = {
   routeData: true,

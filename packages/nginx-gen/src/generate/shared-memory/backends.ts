@@ -11,9 +11,9 @@ import { type Backend, type Balancing, backendLabel, type CookieAffinity } from 
 import { routerPortKey } from '../../read/model/gateway-keys.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { Certificate } from '../../read/model/tls.ts'
-import { namesUnderWildcardAliases } from '../routing/alias-certificates.ts'
-import { listenerKey } from '../routing/gateway-keys.ts'
-import type { RouteTable } from '../routing/table.ts'
+import { listenerKey } from '../routing/gateway-entries/gateway-keys.ts'
+import { namesUnderWildcardAliases } from '../routing/hosts/alias-certificates.ts'
+import type { RouteTable } from '../routing/table/table.ts'
 
 /**
  * The contents of nginx's shared memory for a model, ready to be pushed. The values are JSON or PEM text, and the keys

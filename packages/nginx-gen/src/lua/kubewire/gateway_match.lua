@@ -13,7 +13,7 @@
 -- - `X<socket> <hostname>`: marks a host of an invalid listener
 -- - `O<namespace> <hostname>`: marks a host that a namespace other than this one owns
 --
--- generate/routing/gateway-match.ts is the simulator's copy of this logic.
+-- generate/routing/gateway-entries/gateway-match.ts is the simulator's copy of this logic.
 
 local affinity = require("kubewire.affinity")
 local backends = require("kubewire.backends")

@@ -1,6 +1,6 @@
 -- Finds the route for a request within one host's routing table entry, for both Ingress and Gateway API: an exact path,
 -- then the first regex, then the longest prefix. A route is skipped if its method, header or query conditions fail.
--- generate/routing/path-index.ts repeats this logic in TypeScript, to simulate requests without nginx.
+-- generate/routing/table/path-index.ts repeats this logic in TypeScript, to simulate requests without nginx.
 --
 -- An entry lists its `routes`. Its tables `exact` and `prefix` map a path to the zero-based index of the first route
 -- for that path, and each route has the index of the `next` one. `patterns` lists the regex paths in order. For

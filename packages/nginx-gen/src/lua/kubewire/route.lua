@@ -15,7 +15,7 @@
 -- `version` is the version of the routing table, which every push from the controller raises. It is nil before the
 -- first push. `var` is always `ngx.var`.
 --
--- generate/routing/match.ts is the simulator's copy of this logic.
+-- generate/routing/table/match.ts is the simulator's copy of this logic.
 
 local backends = require("kubewire.backends")
 local denied_paths = require("kubewire.denied_paths")
@@ -161,7 +161,7 @@ end
 
 -- Returns the port that the client connected to, for a route on the address that Gateways share with Ingresses. With
 -- use-forwarded-headers, it also sets the variables for the client's scheme and port. It takes those from X-Forwarded-*
--- headers only if a trusted proxy sent them (see generate/routing/forwarded-origin.ts).
+-- headers only if a trusted proxy sent them (see generate/routing/gateway-conf/forwarded-origin.ts).
 local function apply_shared_origin(var, site)
   -- A solver is attached to an HTTP listener, so `site.port` is wrong for its HTTPS requests.
   local port = site.is_solver and var.https == "on" and "443" or site.port

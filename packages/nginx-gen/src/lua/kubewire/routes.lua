@@ -22,7 +22,7 @@ local version_offset = 0
 
 -- An entry's redirects and path indexes, which the controller omits if they are empty (`odd` lists the path prefixes
 -- that do not end in a slash). A metatable supplies them, because extra fields in thousands of entries cost CPU cache.
--- The controller's side is `entryDefaults` in generate/routing/table.ts.
+-- The controller's side is `entryDefaults` in generate/routing/table/table.ts.
 local none = {}
 local empty_fields = { redirects = none, exact = none, prefix = none, odd = none, patterns = none }
 local with_defaults = { __index = empty_fields }

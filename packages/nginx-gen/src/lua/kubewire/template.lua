@@ -1,5 +1,5 @@
 -- Fills in templates that contain nginx variables and regex groups, such as redirect targets, for route.lua. The
--- controller has already split them into parts (generate/routing/template.ts).
+-- controller has already split them into parts (generate/routing/table/template.ts).
 
 local concat = table.concat
 

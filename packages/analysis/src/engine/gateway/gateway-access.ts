@@ -1,0 +1,132 @@
+// Checks a Gateway's source ranges and authentication settings, for `explain`. Each check returns hops with the verdict
+// `fails` or `unknown`, and nothing if the client is admitted.
+//
+// A Gateway's *parameters* are the ConfigMap in its `spec.infrastructure.parametersRef`. Only a Gateway that is served
+// by ingress-ts, Kubewire's controller, has an `nginxModel`.
+
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { allowsWholeIpFamily, inferGatewayAccess } from '../../input/access.ts'
+import { rangesContain } from '../clients/client.ts'
+import type { ExplainContext } from '../explain-context.ts'
+import { failingHop, type Hop, type HopProblem, unknownHop } from '../hop.ts'
+import { controllerSettingRef, type WebRequest } from '../web/web-request.ts'
+import type { ParentGateway } from './gateway-checks.ts'
+
+/**
+ * Returns a hop for each list of source ranges that denies the client, or might deny it. The lists come from the
+ * Gateway's load balancer, the Gateway's parameters and the ConfigMap of ingress-ts.
+ *
+ * @param hasService - True if the Gateway has a Service. The Service step of `explain` has then already checked the
+ * load balancer's ranges.
+ */
+export function checkSourceRanges(
+  { snapshot }: ExplainContext,
+  { gateway, nginxModel }: ParentGateway,
+  { clientIp, path }: WebRequest,
+  hasService: boolean,
+): readonly Hop[] {
+  const gatewayObject = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
+  const [namespace = '', name = ''] = (nginxModel?.options.configMap ?? '').split('/')
+  const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
+  const access = gatewayObject && inferGatewayAccess(snapshot, gatewayObject)
+  // The Gateway's parameters apply only if ingress-ts serves it.
+  const simulatedAccess = nginxModel && access
+  // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
+  const mayBeExempt = simulatedAccess?.satisfiesAny || isAcmeChallenge(path)
+  // A list in the Gateway's parameters replaces the ConfigMap key of the same name.
+  const nginxList = (
+    key: string,
+    gatewayRanges: readonly string[] = [],
+  ): Omit<RangeList, 'isDenylist' | 'isDenialCertain'> => {
+    if (gatewayRanges.length > 0)
+      return { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: gatewayRanges }
+    const ranges = (settings[key] ?? '').split(/[\s,]+/).filter(Boolean)
+    return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}`, ranges }
+  }
+  const balancerRanges = access && !hasService ? access.loadBalancerRanges : []
+  const lists: readonly RangeList[] = [
+    {
+      object: gateway.ref,
+      field: 'spec.infrastructure',
+      ranges: balancerRanges,
+      isDenylist: false,
+      isDenialCertain: true,
+    },
+    {
+      ...nginxList('whitelist-source-range', simulatedAccess?.nginxAllowlist),
+      isDenylist: false,
+      isDenialCertain: !mayBeExempt,
+    },
+    {
+      ...nginxList('denylist-source-range', simulatedAccess?.nginxDenylist),
+      isDenylist: true,
+      isDenialCertain: !mayBeExempt,
+    },
+    { ...nginxList('block-cidrs'), isDenylist: true, isDenialCertain: !mayBeExempt },
+  ]
+  return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
+}
+
+/** Reports whether a solver's route, which exists only during a challenge, may take a request for this path. */
+export function isAcmeChallenge(path: string): boolean {
+  return path.startsWith('/.well-known/acme-challenge/')
+}
+
+/** An allowlist or denylist of source ranges, with the object and field that configure it. */
+interface RangeList extends Pick<HopProblem, 'object' | 'field'> {
+  readonly ranges: readonly string[]
+  readonly isDenylist: boolean
+  /** False if a client that the list denies may still be admitted. */
+  readonly isDenialCertain: boolean
+}
+
+/** Returns a hop if the list denies the client or might, and undefined if it admits the client. */
+function rangeListHop(
+  { ranges, isDenylist, isDenialCertain, ...origin }: RangeList,
+  clientIp: WebRequest['clientIp'],
+): Hop | undefined {
+  if (ranges.length === 0 || (!isDenylist && allowsWholeIpFamily(ranges, clientIp))) return undefined
+  const rule = isDenylist ? `${ranges.join(', ')} may not connect` : `only ${ranges.join(', ')} may connect`
+  if (clientIp === undefined)
+    return unknownHop('route', {
+      ...origin,
+      ranges,
+      what: `${rule}, and the client's address is not known`,
+      fix: 'pass it with --from ADDRESS',
+    })
+  const isInRanges = rangesContain(ranges, clientIp.text)
+  const isAllowed = isDenylist ? !isInRanges : isInRanges
+  if (isAllowed) return undefined
+  const problem = {
+    ...origin,
+    ranges,
+    what: `${rule}, and the client is ${clientIp.text}`,
+    fix: "allow the client's range",
+  }
+  return isDenialCertain ? failingHop('route', problem) : unknownHop('route', problem)
+}
+
+/**
+ * If ingress-ts serves the Gateway, returns an `unknown` hop for each authentication setting in the Gateway's
+ * parameters, and for `global-auth-url`.
+ */
+export function unevaluatedAuthHops(
+  { snapshot }: ExplainContext,
+  { gateway, nginxModel }: ParentGateway,
+): readonly Hop[] {
+  if (nginxModel === undefined) return []
+  const unevaluatedHop = (setting: string, origin: Pick<HopProblem, 'object' | 'field'>): Hop =>
+    unknownHop('route', {
+      what: `not evaluated: ${setting}, which decides whether the request passes`,
+      ...origin,
+      fix: 'try the request with credentials',
+    })
+  return [
+    ...inferGatewayAccess(snapshot, gateway.object).authParameterKeys.map((key) =>
+      unevaluatedHop(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
+    ),
+    ...(nginxModel.settings['global-auth-url']
+      ? [unevaluatedHop('global-auth-url', controllerSettingRef(nginxModel, 'global-auth-url'))]
+      : []),
+  ]
+}

@@ -1,0 +1,245 @@
+// Follows a request through an Ingress for `kubewire explain`, by simulating the generated nginx configuration. It
+// covers ingress-nginx and ingress-ts, Kubewire's reimplementation of it. For other controllers, see
+// ingress-by-spec.ts.
+//
+// A controller's `translation` is the result of converting its Ingresses: the `Model` of its nginx configuration
+// (`value`) and the `problems` found.
+
+import { type Explanation, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { type Backend, defaultBackendName, type Model } from '@kubewire/nginx-gen'
+import { type Decision, type RequestBranch, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import type { InferredController } from '../../input/find-controller.ts'
+import { explainHttpOutcome } from '../../layers/http-request.ts'
+import type { FlowEnd } from '../../policy/network-policy.ts'
+import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
+import type { ExplainContext } from '../explain-context.ts'
+import { type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
+import { continueAfter, nextStep, type RouteResult, type StepPlan, splitTraffic } from '../plan.ts'
+import { checkTlsSecretExists } from '../web/handshake.ts'
+import { buildIngressBackendRequest, readResponseLimits } from '../web/sent-request.ts'
+import type { WebRequest } from '../web/web-request.ts'
+import {
+  type IngressPathRule,
+  listIngressPathRules,
+  nginxAnnotationPrefix,
+  planIngressBackend,
+  rankHostMatch,
+} from './ingress-rules.ts'
+import { checkNginxAccess } from './nginx-access.ts'
+import { hostOwnershipHop, noServedPathHop, rejectedIngressHop } from './nginx-no-rule.ts'
+
+/**
+ * Simulates the request. The result's `plan` starts with the hops at the controller. If nginx forwards the request, the
+ * plan then continues separately to each backend.
+ *
+ * @param ingresses - The Ingresses of this class that match the host.
+ * @param closestIngress - The Ingress with the closest host match. It is reported if the selected nginx location
+ * belongs to no Ingress.
+ */
+export function routeByNginx(
+  context: ExplainContext,
+  controller: InferredController,
+  ingresses: readonly Ingress[],
+  closestIngress: Ingress,
+  from: FlowEnd,
+  request: WebRequest,
+): RouteResult {
+  const routing = { controller, ingresses, closestIngress, from, request }
+  const result = simulateRoute(context, routing, request.credentials ? 'assumed' : 'actual')
+  if (!result.lacksEndpoints) return result
+  // If only the input lacks the backend's endpoints, nginx does not answer 503, and goes on to the access checks.
+  const reconsider = (hops: readonly Hop[]): StepPlan => {
+    if (verdictOf(hops) !== 'unknown') return hops
+    const { plan } = simulateRoute(context, routing, 'assumed')
+    return plan.some((item) => 'verdict' in item && mayDeny(item)) ? plan : hops
+  }
+  return { ...result, plan: [continueAfter(result.plan, reconsider)] }
+}
+
+function mayDeny({ verdict, directive }: Hop): boolean {
+  return verdict === 'fails' || directive !== undefined
+}
+
+interface IngressRouting {
+  readonly controller: InferredController
+  readonly ingresses: readonly Ingress[]
+  readonly closestIngress: Ingress
+  readonly from: FlowEnd
+  readonly request: WebRequest
+}
+
+function simulateRoute(
+  context: ExplainContext,
+  { controller, ingresses, closestIngress, from, request }: IngressRouting,
+  endpoints: 'actual' | 'assumed',
+): RouteResult & { readonly lacksEndpoints?: boolean } {
+  const { value: model, problems } = controller.translation
+  // Drop the request's port, because the controller's Service maps it to nginx's own.
+  const [simulatedModel, { port: _, ...simulatedRequest }] = prepareSimulation(model, request, endpoints)
+  const branch = simulateIngressesOnly(simulatedModel, simulatedRequest, problems)
+  const { trace, decision } = branch
+  // `ruleBackends` are the backends that the matched location leads to, each with its probability.
+  const { ruleBackends, location } = decision
+  // The nginx directives that the request passes, which `explain -v` prints under the hop.
+  const steps = explainHttpOutcome(simulatedRequest, trace, model).steps ?? []
+  const owner = location?.route.ingress
+  const ingress = (owner && context.snapshot.ingresses.get(owner.name, owner.namespace)) ?? closestIngress
+  const object = refOf(ingress)
+  const snippet = findSnippetHop(trace, object)
+  if (snippet && (!snippet.followsAccess || decision.kind === 'unknown')) return { plan: [{ ...snippet.hop, steps }] }
+  if (decision.kind === 'redirected')
+    return {
+      plan: [passingHop('route', `answers ${decision.status} to ${decision.url}`, [object], steps)],
+      redirectUrl: decision.url,
+    }
+  const hasNoRule = matchesNoRule(decision)
+  if (hasNoRule && decision.kind !== 'unknown') {
+    // Report the first cause that applies: a rejected Ingress, a host of another namespace, or no matching path.
+    const hop =
+      rejectedIngressHop(context, controller, ingresses) ??
+      hostOwnershipHop(controller, simulatedRequest) ??
+      noServedPathHop(controller, ingresses, closestIngress, request)
+    return { plan: [{ ...hop, steps }] }
+  }
+  // The controller's checks before it forwards the request, such as source ranges and authentication.
+  const access = [...checkNginxAccess(context, model, ingress, branch, request), ...(snippet ? [snippet.hop] : [])]
+  // The request goes no further. The simulation's steps are attached to the first hop.
+  if (verdictOf(access) === 'fails' || hasNoRule || ruleBackends.length === 0) {
+    const fix = 'see the steps of this hop with -v'
+    const firstHop = access[0] ?? unknownHop('route', { what: 'the location has no backend', object, fix })
+    return { plan: [{ ...firstHop, steps }, ...access.slice(1)] }
+  }
+  return {
+    ...forwardToBackends(context, { model, branch, ingress, steps, access }, ingresses, from, request),
+    lacksEndpoints: decision.kind === 'no-endpoints',
+  }
+}
+
+/** A simulated request that nginx may forward to a backend. */
+interface ForwardedRequest {
+  readonly model: Model
+  /** The result of the simulation. */
+  readonly branch: RequestBranch
+  /** The Ingress that is reported for the matched location. */
+  readonly ingress: Ingress
+  /** The nginx directives that the request passes. */
+  readonly steps: readonly Explanation[]
+  /** The hops of the access checks, none of which fails. */
+  readonly access: readonly Hop[]
+}
+
+/** Reports the matched path and its Services, and continues to each backend. */
+function forwardToBackends(
+  context: ExplainContext,
+  { model, branch: { trace, decision }, ingress, steps, access }: ForwardedRequest,
+  ingresses: readonly Ingress[],
+  from: FlowEnd,
+  request: WebRequest,
+): RouteResult {
+  const { ruleBackends, location } = decision
+  const object = refOf(ingress)
+  const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
+  if (request.scheme === 'https' && !isPassthrough) noteMissingCertificate(context, ingress, request.host)
+  const weightedTargets = ruleBackends.map((target) => ({
+    ...target,
+    rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
+  }))
+  const { outcome } = trace.beforeErrorPage ?? trace
+  const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
+  // The `pathType` `default` marks the Ingress's `defaultBackend`.
+  const path = weightedTargets[0]?.rule?.pathType === 'default' ? '(default)' : location?.route.rulePath
+  const action = isPassthrough ? 'passes TLS through' : `path ${path} leads`
+  const what = `${printRef(object)} ${action} to ${printTargets(weightedTargets)}${rewritten}`
+  return {
+    plan: [
+      passingHop('route', what, [object], steps),
+      ...access,
+      splitTraffic(
+        weightedTargets.map(({ backend, rule }) => planTargetBackend(context, from, object, backend, rule)),
+        'backends',
+      ),
+    ],
+    // The request that the backend receives, and the limits on its response.
+    backendRequestFor: () => buildIngressBackendRequest(ingress, outcome, request),
+    responseLimits: isPassthrough ? undefined : readResponseLimits(model, trace),
+  }
+}
+
+/** Reports whether the request matches no Ingress rule, so that it goes to the default backend or is denied. */
+function matchesNoRule(decision: Decision): boolean {
+  if (decision.ruleBackends.length > 0)
+    return decision.ruleBackends.every(({ backend }) => backend.name === defaultBackendName)
+  return decision.kind === 'denied' && decision.by === 'no-rule'
+}
+
+function noteMissingCertificate(context: ExplainContext, ingress: Ingress, host: string): void {
+  const problem = checkTlsSecretExists(context, ingress, host)
+  if (problem) context.notes.add(`clients get the default certificate and must skip verification: ${problem.what}`)
+}
+
+/** A backend that may get the request, with its share of the requests and the Ingress rule that refers to it. */
+interface WeightedTarget {
+  readonly backend: Backend
+  readonly probability: number
+  readonly rule: IngressPathRule | undefined
+}
+
+/** Lists the targets' Services, with their percentages if a canary takes a share of the requests. */
+function printTargets(targets: readonly WeightedTarget[]): string {
+  const names = targets.map(({ backend, probability, rule }) => {
+    const share = targets.length > 1 ? ` (${Number((100 * probability).toPrecision(3))}%)` : ''
+    return `Service ${backend.service?.name ?? rule?.backend?.service?.name}${share}`
+  })
+  return names.join(' and ')
+}
+
+/**
+ * Finds the Ingress rule that refers to the backend which the simulation chose, so that the report can point at its
+ * field.
+ */
+function ruleForBackend(
+  { name }: Backend,
+  ingresses: readonly Ingress[],
+  owner: Ingress,
+  path: string | undefined,
+  host: string,
+): IngressPathRule | undefined {
+  // If two backends would have the same name, the model appends `~NAMESPACE~SERVICE`. Strip that suffix.
+  const upstream = name.replace(/~.*/, '')
+  const candidates = listIngressPathRules(ingresses).filter((rule) => upstreamNameOf(rule) === upstream)
+  // Several rules may refer to the backend. Each gets a point for the same Ingress, the same path and a matching host.
+  const similarity = (rule: IngressPathRule): number =>
+    Number(rule.ingress === owner) + Number(rule.path === path) + Number(rankHostMatch(rule.host, host) !== undefined)
+  return candidates.sort((a, b) => similarity(b) - similarity(a))[0]
+}
+
+/** Returns the step with which `explain` continues from the controller to one backend's Service. */
+function planTargetBackend(
+  context: ExplainContext,
+  from: FlowEnd,
+  owner: ObjectRef,
+  { service, port }: Backend,
+  rule: IngressPathRule | undefined,
+): StepPlan {
+  // ingress-nginx also accepts the Service's `targetPort` as the backend port.
+  const ports = (service && context.snapshot.services.get(service.name, service.namespace)?.spec?.ports) ?? []
+  const servicePort =
+    ports.find((one) => String(one.port) === port || one.name === port) ??
+    ports.find((one) => String(one.targetPort) === port)
+  if (rule !== undefined) return planIngressBackend(from, rule, servicePort?.port)
+  // A backend that no rule refers to can only come from the `default-backend` annotation.
+  const field = `metadata.annotations["${nginxAnnotationPrefix}default-backend"]`
+  context.notes.add(`the backend of ${printRef(owner)} has no endpoint, so its default-backend annotation applies`)
+  return [
+    nextStep('backend', {
+      from,
+      reference: { owner, field, service: service ?? owner, port: (servicePort ?? ports[0])?.port },
+    }),
+  ]
+}
+
+/** Returns the nginx upstream name for the backend of a rule: `NAMESPACE-SERVICE-PORT`. */
+export function upstreamNameOf({ ingress, backend }: IngressPathRule): string {
+  const { name, port } = backend?.service ?? {}
+  return `${ingress.metadata?.namespace}-${name}-${port?.name || port?.number}`
+}

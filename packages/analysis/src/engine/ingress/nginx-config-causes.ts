@@ -1,0 +1,93 @@
+// Attributes a request that nginx denies to its cause in the configuration, for `explain`: the annotation or ConfigMap
+// key of an access control, or an invalid field.
+
+import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
+import type { Model } from '@kubewire/nginx-gen'
+import type { FieldLocator } from '../access/access-hops.ts'
+import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
+import { failingHop, type Hop, unknownHop } from '../hop.ts'
+import { controllerSettingRef } from '../web/web-request.ts'
+import { nginxAnnotationPrefix } from './ingress-rules.ts'
+
+/** The access control that requires each kind of credentials. */
+export const credentialKinds = {
+  password: 'basic authentication',
+  subrequest: 'external authentication',
+  certificate: 'client certificate',
+} as const
+
+/**
+ * For each access control, the annotations that configure it and the ConfigMap keys that apply without them. The first
+ * one that is set is reported.
+ */
+const accessControlFields = {
+  'basic authentication': { annotationNames: ['auth-secret'], configMapKeys: [] },
+  'external authentication': { annotationNames: ['auth-url'], configMapKeys: ['global-auth-url'] },
+  'client certificate': { annotationNames: ['auth-tls-secret'], configMapKeys: [] },
+  'allow list': {
+    annotationNames: ['allowlist-source-range', 'whitelist-source-range'],
+    configMapKeys: ['whitelist-source-range'],
+  },
+  'deny list': { annotationNames: ['denylist-source-range'], configMapKeys: ['denylist-source-range', 'block-cidrs'] },
+} as const
+
+const annotationField = (name: string): string => `metadata.annotations["${nginxAnnotationPrefix}${name}"]`
+
+/**
+ * Returns a function that finds the annotation or, failing that, the ConfigMap key that configures an access control.
+ */
+export function fieldLocatorFor(model: Model, ingress: Ingress): FieldLocator {
+  return (protection) => {
+    const name = accessControlFields[protection].annotationNames.find(
+      (one) => ingress.metadata?.annotations?.[nginxAnnotationPrefix + one] !== undefined,
+    )
+    if (name !== undefined) return { object: refOf(ingress), field: annotationField(name) }
+    const key = accessControlFields[protection].configMapKeys.find((one) => String(model.settings[one] ?? '') !== '')
+    return key === undefined ? { object: refOf(ingress) } : controllerSettingRef(model, key)
+  }
+}
+
+/**
+ * Returns the hop for a configuration problem that denies requests or rejects an Ingress. The verdict is `unknown` if
+ * objects that are not in the input could resolve the problem, and `fails` otherwise.
+ */
+export function configProblemHop(context: ExplainContext, model: Model, problem: Problem, what: string): Hop {
+  const { object, path: field, message } = problem
+  if (problem.missing !== undefined)
+    return missingObjectHop(context, 'route', problem.missing, {
+      object,
+      field,
+      fix: `create the ${problem.missing.kind}`,
+    })
+  const areSettingsUnknown = model.options.configMap === undefined && !context.inputHasAll('ConfigMap')
+  if (problem.needsSetting !== undefined && areSettingsUnknown)
+    return unknownHop('route', {
+      what: `${what} under its default settings (${printRequiredSettings(problem)}; see controller.config of kubewire.yaml)`,
+      object,
+      field,
+      message,
+      fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
+    })
+  // Manifest files often contain placeholders for credentials or for the URL of the auth service. An invalid value is
+  // therefore a certain failure only if the input is known to have all Secrets of the namespace.
+  const isAuthField = Object.values(credentialKinds).some(
+    (kind) => field === annotationField(accessControlFields[kind].annotationNames[0]),
+  )
+  const mayBePlaceholder =
+    isAuthField && problem.effect === 'denies' && !context.inputHasAll('Secret', object.namespace)
+  return (mayBePlaceholder ? unknownHop : failingHop)('route', {
+    what,
+    object,
+    field,
+    message,
+    fix: 'correct the field',
+  })
+}
+
+/**
+ * Returns the names of the ConfigMap settings that would allow the rejected annotation. A snippet needs both
+ * `allow-snippet-annotations` and a risk level, but `needsSetting` names only one setting.
+ */
+function printRequiredSettings({ path, needsSetting }: Problem): string {
+  return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`
+}

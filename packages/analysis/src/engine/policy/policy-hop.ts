@@ -1,0 +1,89 @@
+// The NetworkPolicy step of `explain`. It returns hops, each of which passes, fails or is unknown. If a connection is
+// denied, the policy that comes closest to allowing it is reported as the cause.
+
+import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
+import type { Direction, Flow, PolicyMatch } from '../../policy/network-policy.ts'
+import type { PolicyDecision } from '../../policy/policy-index.ts'
+import { otherApiPolicyRef } from '../../policy/undecided-policies.ts'
+import { printPeer } from '../clients/peers.ts'
+import type { ExplainContext } from '../explain-context.ts'
+import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
+import type { ServiceCall, StepInputs } from '../plan.ts'
+import { findDenialCause } from './denial-cause.ts'
+
+/**
+ * Checks each of `directions`: egress from the client, ingress to the destination, or both. A denial in one does not
+ * skip the other, because both may need a fix. `call` is the Service and port that the client connected to, if any.
+ */
+export function runPolicyStep(
+  context: ExplainContext,
+  { flow, directions, call }: StepInputs['policy'],
+): readonly Hop[] {
+  return directions.flatMap((direction) => checkDirection(context, flow, direction, call))
+}
+
+/**
+ * Checks one direction. Returns no hop unless the client (for egress) or the destination (for ingress) is a Pod of the
+ * input.
+ */
+function checkDirection(
+  context: ExplainContext,
+  flow: Flow,
+  direction: Direction,
+  call: ServiceCall | undefined,
+): readonly Hop[] {
+  const [selectedEnd, peerEnd] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
+  if (selectedEnd.kind !== 'pod') return []
+  const decision = context.policies.decide(flow, direction)
+  const { verdict, isolatingPolicies, ruleResults, undecidedPolicy } = decision
+  const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${printPeer(peerEnd)}`
+  const steps = explainRules(decision)
+  if (typeof verdict === 'string') {
+    const whyUndecided = verdict
+    // On a live cluster, an undecided result that no policy causes is attributed to a missing RBAC permission to list
+    // policies. `whyUndecided` then names that permission.
+    const fix =
+      context.input.isCluster && undecidedPolicy === undefined
+        ? 'run it as a user with that permission'
+        : 'check that object, or try the connection'
+    return [
+      unknownHop(direction, {
+        what: `${traffic} may be denied: ${whyUndecided}`,
+        object: undecidedPolicy && otherApiPolicyRef(undecidedPolicy),
+        fix,
+        steps,
+      }),
+    ]
+  }
+  if (!verdict) {
+    const denial = { context, flow, direction, decision, pod: selectedEnd.pod, peerEnd, traffic, call }
+    const what = `NetworkPolicy denies ${traffic} for ${printRef(selectedEnd.pod.ref)}`
+    return [failingHop(direction, { what, ...findDenialCause(denial), steps })]
+  }
+  if (isolatingPolicies.length === 0)
+    return [passingHop(direction, `no NetworkPolicy restricts ${direction} of ${printPeer(selectedEnd)}`)]
+  const allowingRule = ruleResults.find(({ peersMatch, portsMatch }) => peersMatch === true && portsMatch === true)
+  // An isolated Pod that no rule opens can still be reached from its own node.
+  if (allowingRule === undefined)
+    return [passingHop(direction, `${traffic} is allowed, since that is the Pod's own node`)]
+  const ref = refOf(allowingRule.policy)
+  return [passingHop(direction, `${printRef(ref)} ${allowingRule.rule.path} allows ${traffic}`, [ref], steps)]
+}
+
+function explainRules({ isolatingPolicies, ruleResults }: PolicyDecision): readonly Explanation[] {
+  const describeMatch = (match: PolicyMatch): string => {
+    if (typeof match === 'string') return `may match (${match})`
+    return match ? 'match' : 'do not match'
+  }
+  return isolatingPolicies.map((policy) => {
+    const policyRules = ruleResults.filter((result) => result.policy === policy)
+    return {
+      where: printRef(refOf(policy)),
+      what: policyRules.length === 0 ? 'selects the Pod and has no rule' : 'selects the Pod',
+      steps: policyRules.map(({ rule, peersMatch, portsMatch }) => ({
+        where: rule.path,
+        what: `peers ${describeMatch(peersMatch)}; ports ${describeMatch(portsMatch)}`,
+      })),
+    }
+  })
+}

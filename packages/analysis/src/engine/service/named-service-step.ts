@@ -1,0 +1,97 @@
+// The step of `explain` for a destination that names a Service, such as `svc/shop/web:80`. It finds the Service and
+// port, and chooses the address that the client (`from`) would use.
+
+import { keyOf, parseIp, type Service } from '@kubewire/kube-model'
+import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
+import { ArgumentError } from '../../errors.ts'
+import { listServiceEntryPoints, type ServiceEntryPoint } from '../../input/service-entry-points.ts'
+import type { FlowEnd } from '../../policy/network-policy.ts'
+import { isNodePeer } from '../clients/peers.ts'
+import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
+import { bestByVerdict, verdictOf } from '../hop.ts'
+import { continueAfter, type ServiceCall, type StepInputs, type StepPlan } from '../plan.ts'
+import { planServiceCall } from '../web/controller-service.ts'
+
+/**
+ * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
+ * balancer or node port, and then the external IPs.
+ */
+export function runNamedServiceStep(
+  context: ExplainContext,
+  { from, target, namespace: defaultNamespace }: StepInputs['namedService'],
+): StepPlan {
+  const { host, port, protocol } = target
+  const { name, namespace, service } = resolveServiceName(context, from, host, defaultNamespace)
+  if (service === undefined) {
+    const closest = findObjectWithClosestName([...context.snapshot.services], name, namespace)
+    return [
+      missingObjectHop(
+        context,
+        'service',
+        { kind: 'Service', namespace, name },
+        { fix: closest ? `use svc/${keyOf(closest)}` : 'create the Service, or correct the name' },
+        closest ? `; there is Service ${keyOf(closest)}` : '',
+      ),
+    ]
+  }
+  const { ports = [] } = service.spec ?? {}
+  const servicePort = ports.find((one) => {
+    const matchesPort = port === '' || one.name === port || String(one.port) === port
+    const matchesProtocol = protocol === undefined || protocol === (one.protocol ?? 'TCP')
+    return matchesPort && matchesProtocol
+  })
+  if (servicePort === undefined && !/^\d+$/.test(port))
+    throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
+  const planCall = (address: Pick<ServiceCall, 'via' | 'ip'>): StepPlan =>
+    planServiceCall(context, target, {
+      from,
+      service,
+      port: servicePort?.port ?? Number(port),
+      protocol: protocol ?? servicePort?.protocol ?? 'TCP',
+      ...address,
+    })
+  const entryPoints = listServiceEntryPoints(service, servicePort).filter(
+    (one) => one.kind !== 'nodePort' || !one.isBehindLoadBalancer,
+  )
+  const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
+  if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
+  return entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
+}
+
+/** Returns how a client addresses an entry point. kube-proxy treats an external IP like that of a load balancer. */
+export function addressOfEntryPoint(entryPoint: ServiceEntryPoint): Pick<ServiceCall, 'via' | 'ip'> {
+  return entryPoint.kind === 'externalIP'
+    ? { via: 'loadBalancer', ip: parseIp(entryPoint.address) }
+    : { via: entryPoint.kind }
+}
+
+/** Follows `fallback` unless `plan` reaches its destination, and keeps the more open of the two paths. */
+function withFallback(plan: StepPlan, fallback: StepPlan): StepPlan {
+  return [
+    continueAfter(plan, (hops) => {
+      if (verdictOf(hops) === 'reaches') return hops
+      return [continueAfter(fallback, (other) => bestByVerdict([{ hops }, { hops: other }])?.hops ?? hops)]
+    }),
+  ]
+}
+
+/**
+ * Resolves `[NAMESPACE/]NAME` to a Service. Without a namespace, tries the client Pod's namespace (`defaultNamespace`
+ * for other clients), and then the only Service of that name in any namespace.
+ */
+export function resolveServiceName(
+  { snapshot }: ExplainContext,
+  from: FlowEnd,
+  text: string,
+  defaultNamespace: string,
+): { readonly name: string; readonly namespace: string; readonly service: Service | undefined } {
+  const [name = '', explicitNamespace] = text.split('/').reverse()
+  const namespace = explicitNamespace ?? (from.kind === 'pod' ? from.pod.namespace : defaultNamespace)
+  const sameName =
+    explicitNamespace === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
+  return {
+    name,
+    namespace,
+    service: snapshot.services.get(name, namespace) ?? (sameName.length === 1 ? sameName[0] : undefined),
+  }
+}

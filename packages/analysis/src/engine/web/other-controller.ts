@@ -1,0 +1,46 @@
+// `kubewire ingress explain` simulates the nginx configuration (`model`) of one controller. This is its fallback for a
+// host that another Ingress class or Gateway serves: the request is traced as the general `kubewire explain` would.
+
+import { printRef } from '@kubewire/kube-model'
+import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
+import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
+import type { IngressOptions } from '../../input/ingress-input.ts'
+import type { Input } from '../../input/input.ts'
+import { buildDiagnosis } from '../diagnosis.ts'
+import { createExplainContext } from '../explain-context.ts'
+import type { Diagnosis } from '../hop.ts'
+import { runPlan } from '../hops.ts'
+import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './entry-points.ts'
+import { anyHostRank } from './host-rank.ts'
+
+/**
+ * Explains a request whose host is served only by a class or Gateway outside `model`, or by a TLS, TCP or UDP route.
+ * Returns undefined otherwise, or if the caller chose an Ingress class.
+ */
+export function explainOtherController(
+  input: Input,
+  model: Model,
+  request: SimulatedRequest,
+  ingress: IngressOptions = {},
+): Diagnosis | undefined {
+  const { scheme = 'http', path = '/', port = scheme === 'https' ? 443 : 80 } = request
+  const host = request.host.replace(/:\d+$/, '').toLowerCase()
+  if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
+  const context = createExplainContext(input, { ingress })
+  // `lacksUrl` would mean that the user gave only `HOST:PORT`.
+  const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
+  // An entry point is an Ingress class or Gateway, and a lower rank is a closer match. Keep those that name the host
+  // exactly or by a wildcard.
+  const entryPoints = buildEntryPoints(context, webRequest).filter(({ hostMatchRank }) => hostMatchRank < anyHostRank)
+  // The caller's own simulation covers HTTP at its controller, but not TLS, TCP or UDP routes (`streams`).
+  const isInModel = entryPoints.some(
+    ({ hasOtherController, trafficKind }) => !hasOtherController && trafficKind !== 'streams',
+  )
+  if (entryPoints.length === 0 || isInModel) return undefined
+  // Trace the request from a controller Pod through the routes of each best-ranked entry point.
+  const hops = runPlan(context, [
+    throughBestEntryPoints(entryPoints, (entryPoint) => nextRouteStep(entryPoint, entryPoint.pods[0], webRequest)),
+  ])
+  const { gateway, name } = entryPoints[0] ?? {}
+  return buildDiagnosis(context, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
+}

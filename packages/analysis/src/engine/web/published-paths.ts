@@ -1,0 +1,138 @@
+// Finds the network paths from outside the cluster to a Service through Ingresses and routes, for `explain` and the
+// isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
+// every request.
+import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { inferControllers } from '../../input/find-controller.ts'
+import { vendorRoutesIn } from '../../input/vendor-objects.ts'
+import type { ExplainContext } from '../explain-context.ts'
+import { decidingHop, unknownHop } from '../hop.ts'
+import { nginxAnnotationPrefix } from '../ingress/ingress-rules.ts'
+import type { Question } from '../read-question.ts'
+import { type FollowedPath, listPublications, type Publication } from './publications.ts'
+
+/** One network path that a client could try, with its result. */
+export interface NetworkPath extends FollowedPath {
+  /** A label for messages, such as the URL. */
+  readonly name: string
+}
+
+/** Creates a path with the verdict `unknown`, for a route that is not evaluated. */
+export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
+  return {
+    name: object ? printRef(object) : 'another way',
+    hops: [unknownHop('route', { what, object, fix: 'check it, or try the connection' })],
+    reachedBackends: [],
+  }
+}
+
+/**
+ * Returns a path for each Ingress or route rule that refers to the Service's `port`, and an `unknown` path for anything
+ * else that may send traffic to the Service. Returns no paths if the Service has no such port.
+ *
+ * @param port - The name or number of one Service port, or an empty string for all ports.
+ * @param simulateRequest - Simulates a rule's sample request. Returns its hops, and the backends that may receive it.
+ */
+export function findPublishedPaths(
+  context: ExplainContext,
+  service: Service,
+  port: string,
+  simulateRequest: (question: Question) => FollowedPath,
+): readonly NetworkPath[] {
+  const name = printRef(refOf(service, 'Service'))
+  const servicePort = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
+  const rules = listPublications(context.input).filter((one) => printRef(one.service) === name)
+  const isAllPorts = port === ''
+  if (!isAllPorts && servicePort === undefined) return []
+  const paths = rules
+    .filter((rule) => isAllPorts || [servicePort?.port, servicePort?.name, servicePort?.targetPort].includes(rule.port))
+    .map((rule) => conclusivePath(rule, simulateRequest(rule.sampleRequest)))
+  return [...paths, ...pathsOutsideRules(context, service, rules.length > 0)]
+}
+
+/**
+ * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknown` path, because another
+ * request might reach the Service.
+ */
+function conclusivePath(
+  { owner, service, sampleRequest }: Publication,
+  { hops, reachedBackends }: FollowedPath,
+): NetworkPath {
+  const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
+  const path = {
+    name: sampleRequest.to,
+    hops,
+    reachedBackends: reachedBackends.filter((one) => isService(one.service)),
+  }
+  // The deciding hop is the step that determines the verdict. Its `cause` names the responsible object and field.
+  const { verdict, stage, cause } = decidingHop(hops) ?? {}
+  if (path.reachedBackends.length > 0 || verdict === 'unknown') return path
+  // A failure before routing, or at the Service and its Pods, applies to every request.
+  const failsBeforeRouting = !hops.some((hop) => hop.stage === 'route')
+  const failsAtService = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
+  // A failure also applies to every request if its cause is a specific field of the rule's own Ingress or route, of a
+  // Gateway, or of a ConfigMap. Two causes are not specific, because they may depend on the request: an unmatched path
+  // (the field `spec.rules`), and a cause without a field, such as an nginx snippet.
+  const hasSpecificField = cause !== undefined && !['', 'spec.rules'].includes(cause.field)
+  const isOwnerOrSettings = (ref: ObjectRef): boolean =>
+    printRef(ref) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(ref.kind)
+  const failsByConfiguration = hasSpecificField && cause.object !== undefined && isOwnerOrSettings(cause.object)
+  const failsForAll = failsBeforeRouting || failsAtService || failsByConfiguration
+  if (verdict === 'fails' && failsForAll) return path
+  return unknownPath(
+    `${printRef(owner)} names ${printRef(service)}; ${sampleRequest.to} does not get there, but another request may`,
+    owner,
+  )
+}
+
+/** Returns an `unknown` path for everything besides a rule that may send traffic to the Service. */
+function pathsOutsideRules(
+  { input, options }: ExplainContext,
+  service: Service,
+  hasRules: boolean,
+): readonly NetworkPath[] {
+  const ref = refOf(service, 'Service')
+  const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
+    one.service !== undefined && printRef(one.service) === printRef(ref)
+  // The nginx configuration that each simulated ingress controller derives from the input.
+  const models = inferControllers(input, options.ingress).map(({ translation }) => translation.value)
+  const vendorRoutes = vendorRoutesIn(input.objects).filter((one) => 'spec' in one && mentionsService(one.spec, ref))
+  const annotatedIngresses = [...input.snapshot.ingresses].filter((one) => hasAnnotationFor(one, ref))
+  const isStream = models.some(({ stream }) => stream.some(isService))
+  // A backend of the controller that no rule refers to must be used by one of its settings.
+  const isBackend = !hasRules && models.some(({ backends }) => backends.some(isService))
+  return [
+    ...annotatedIngresses.map((one) =>
+      unknownPath(`an annotation of ${printRef(refOf(one))} sends requests to ${keyOf(service)}`, refOf(one)),
+    ),
+    ...vendorRoutes.map((one) =>
+      unknownPath(`${printRef(refOf(one))} names ${ref.name} and is not evaluated`, refOf(one)),
+    ),
+    ...(isStream ? [unknownPath(`the controller's tcp-services or udp-services name ${keyOf(service)}`, ref)] : []),
+    ...(isBackend
+      ? [
+          unknownPath(
+            `the controller uses ${keyOf(service)} as a default backend, mirror or authentication service`,
+            ref,
+          ),
+        ]
+      : []),
+  ]
+}
+
+/** Looks for the Service's name or DNS name among all words of a spec, whose format is unknown. */
+function mentionsService(spec: unknown, { name, namespace }: ObjectRef): boolean {
+  // The array makes `JSON.stringify` return a string even if `spec` is undefined.
+  const words = JSON.stringify([spec]).split(/[^\w.-]+/)
+  return words.some((word) => word === name || `${word}.`.startsWith(`${name}.${namespace}.`))
+}
+
+/** Reports whether a snippet, `default-backend`, `mirror-target`, `auth-url` or the like refers to the Service. */
+function hasAnnotationFor({ metadata: { namespace, annotations = {} } = {} }: Ingress, service: ObjectRef): boolean {
+  return Object.entries(annotations).some(([key, value]) => {
+    if (!key.startsWith(nginxAnnotationPrefix)) return false
+    if (String(value).includes(`//${service.name}.${service.namespace}`)) return true
+    return (
+      key === `${nginxAnnotationPrefix}default-backend` && value === service.name && namespace === service.namespace
+    )
+  })
+}

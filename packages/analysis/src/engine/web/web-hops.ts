@@ -1,0 +1,129 @@
+// The two steps of `explain` that take a connection to an ingress controller or Gateway, and route it there.
+//
+// An *entry point* is an Ingress class or Gateway that could take the request.
+
+import { printRef, type Service } from '@kubewire/kube-model'
+import type { FlowEnd } from '../../policy/network-policy.ts'
+import { isExternalClient, peerOf } from '../clients/peers.ts'
+import type { ExplainContext } from '../explain-context.ts'
+import { failingHop } from '../hop.ts'
+import {
+  continueAfter,
+  type EntryPoint,
+  forkAlternatives,
+  nextStep,
+  type StepInputs,
+  type StepPlan,
+  splitTraffic,
+} from '../plan.ts'
+import { findPortByNumber } from '../service/service-addresses.ts'
+import { nextRouteStep } from './entry-points.ts'
+import { noteServerNameMismatch } from './handshake.ts'
+import { findFrontingService, type WebRequest } from './web-request.ts'
+
+/**
+ * Follows a client that connects to a host name, not to a specific Service or Pod, as far as the controller. The path
+ * leads through the controller's load balancer if it has one.
+ */
+export function runEntryPointStep(
+  context: ExplainContext,
+  { from, entryPoint, request }: StepInputs['entryPoint'],
+): StepPlan {
+  const { pods, name, loadBalancerScope } = entryPoint
+  const isOnInternet = !context.isOnPrivateNetwork && isExternalClient(context, from)
+  if (loadBalancerScope?.isInternal && isOnInternet) {
+    const what = `${printRef(loadBalancerScope.object)} ${loadBalancerScope.isInternalByAnnotation ? 'has' : 'seems by its name or class to have'} an internal load balancer`
+    const fix = 'connect from the private network, and ask with --from such an address'
+    // Without an annotation, only a name or class suggests that the load balancer is internal. That guess fails only a
+    // client with a known address, because users' tests omit the address to mean any client outside the cluster,
+    // including one on the private network.
+    if (loadBalancerScope.isInternalByAnnotation || from.ip !== undefined)
+      return [
+        failingHop('service', {
+          what: `${what}, and the client is on the internet`,
+          object: loadBalancerScope.object,
+          fix,
+        }),
+      ]
+    context.notes.add(`${what}; the client is taken to be on its network`)
+  }
+  const flow = { from, port: request.port, protocol: request.protocol }
+  const service = entryPointService(context, entryPoint, request)
+  const readyPods = pods.filter(({ isReady }) => isReady)
+  const isLoadBalancer = service?.spec?.type === 'LoadBalancer'
+  // Without a ready controller Pod, the Service step finds the endpoints, or explains why there are none.
+  if (service !== undefined && (isLoadBalancer || readyPods.length === 0)) {
+    const via = isLoadBalancer ? 'loadBalancer' : 'endpoints'
+    return [nextStep('service', { ...flow, service, via, endpointRole: { kind: 'entryPoint', entryPoint, request } })]
+  }
+  // No Service is followed here, so the destination that the client's egress policy sees is not known. It is either an
+  // external address, or the controller's Pod if kube-proxy translates that address on the node.
+  const destinations: readonly FlowEnd[] = [
+    { kind: 'address' },
+    readyPods[0] ? peerOf(readyPods[0]) : { kind: 'unseen', name },
+  ]
+  // Follow at most five controller Pods. `undefined` represents a controller that is not in the input.
+  const controllers = readyPods.length === 0 ? [undefined] : readyPods.slice(0, 5)
+  return [
+    forkAlternatives(
+      destinations.map((to) => [nextStep('policy', { flow: { ...flow, to }, directions: ['egress'] })]),
+      "it is not known whether the host's address is inside the cluster",
+      'try the request',
+    ),
+    splitTraffic(
+      controllers.map((pod) => [nextRouteStep(entryPoint, pod, request)]),
+      'controller Pods',
+    ),
+  ]
+}
+
+/** Returns the Service that exposes the request's port of an Ingress class or Gateway. */
+function entryPointService(
+  context: ExplainContext,
+  { gateway, pods, trafficKind }: EntryPoint,
+  { port, protocol }: WebRequest,
+): Service | undefined {
+  if (gateway?.services.length) return gateway.services.find((service) => findPortByNumber(service, port, protocol))
+  const hasListener = trafficKind !== undefined
+  return hasListener ? findFrontingService(context, pods, port, protocol) : undefined
+}
+
+const maxRedirects = 10
+
+/**
+ * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
+ */
+export function runRouteStep(context: ExplainContext, step: StepInputs['route']): StepPlan {
+  const { entryPoint, controller, request, visitedRequestKeys = [] } = step
+  noteServerNameMismatch(context, request)
+  const { plan, redirectUrl } = entryPoint.route(controller, request)
+  const redirected = redirectUrl === undefined ? undefined : redirectWithinHost(request, redirectUrl)
+  if (redirected === undefined) return plan
+  context.notes.add('redirects within the host are followed')
+  const requestKeyOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
+  const requestKeys = [...visitedRequestKeys, requestKeyOf(request)]
+  if (requestKeys.length < maxRedirects && !requestKeys.includes(requestKeyOf(redirected)))
+    return [...plan, nextStep('route', { ...step, request: redirected, visitedRequestKeys: requestKeys })]
+  const fix = 'exclude the target from the redirect'
+  return [
+    continueAfter(plan, (routeHops) => [
+      ...routeHops,
+      failingHop('route', { what: 'the redirects never end', object: routeHops[0]?.objects[0], fix }),
+    ]),
+  ]
+}
+
+/** Returns the request that follows a redirect to `location`, or undefined unless that is a URL on the same host. */
+function redirectWithinHost(request: WebRequest, location: string): WebRequest | undefined {
+  const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
+  if (host !== request.host) return undefined
+  const isSecure = scheme === 'https'
+  return {
+    ...request,
+    lacksUrl: false,
+    serverName: undefined,
+    scheme: isSecure ? 'https' : 'http',
+    port: Number(port ?? (isSecure ? 443 : 80)),
+    path,
+  }
+}

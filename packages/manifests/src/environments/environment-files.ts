@@ -1,0 +1,137 @@
+// Finds the files that an environment of kubewire.yaml (a named set of charts, kustomizations and manifests) may be
+// rendered from, without rendering it. `kubewire diff` and `kubewire up` use them to decide what to render again. The
+// result may have too many files: an extra file only costs time, but a missing one would hide a change. It therefore
+// does not prove that a file was rendered.
+//
+// A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
+
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { listArgoOverrideFiles } from '../gitops/argo-overrides.ts'
+import type { Kustomization } from '../kustomizations.ts'
+import { createKustomizer, type Kustomizer } from '../kustomize/kustomizer.ts'
+import { isChart, isDirectory, listFilesFollowingLinks, memoized, readFileText } from '../read-file.ts'
+import { findUnvendoredDependencies } from '../repository/chart-dependencies.ts'
+import { createWorkspace } from '../workspace.ts'
+import { declaredPaths, type Environment, type RepositoryConfig } from './config.ts'
+import {
+  findReleasePathRefs,
+  type ReleasePathRefs,
+  releasePattern,
+  resolveReleasePathRefs,
+} from './release-path-refs.ts'
+import { findUnreadYamlFiles, type UnreadFile } from './unread-files.ts'
+
+/** An index of the files of one checkout, which caches their content. */
+export interface FileIndex {
+  /** Returns the absolute paths of the files that the environment may be rendered from. */
+  findInputFiles(environment: Environment): ReadonlySet<string>
+  /** Returns a digest of the environment's declaration and files. Two checkouts with equal digests render the same. */
+  environmentDigestOf(environment: Environment): string
+  /** Returns the hash of a file, given its path from the repository root, or `undefined` if it does not exist. */
+  fileHashOf(pathFromRoot: string): string | undefined
+  /**
+   * Returns the YAML files that rendering did not read and that `isWanted` accepts. `readPaths` are the files and
+   * directories that it did read.
+   */
+  findUnreadFiles(readPaths: readonly string[], isWanted: (pathFromRoot: string) => boolean): readonly UnreadFile[]
+}
+
+/** Creates the index. Files are read on demand. */
+export function createFileIndex(config: RepositoryConfig): FileIndex {
+  const { root } = config
+  // The kustomizer only parses kustomizations here. It runs no program and creates no temporary files, so its workspace
+  // does not need to be closed.
+  const allowsDownloads = false
+  const kustomizer = createKustomizer(createWorkspace(), root, allowsDownloads)
+  // Latin-1 maps each byte to one character, so the hash is that of the file's bytes even if the file is binary.
+  const textAt = memoized((file) => readFileSync(file, 'latin1'))
+  const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
+  const filesAtOrBelow = memoized((path) => listFilesFollowingLinks(path))
+  const releasePathsIn = memoized((file) => findReleasePathRefs(readFileText(file), file))
+  const checkout: CachedCheckout = { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }
+  const findInputFiles = (environment: Environment): ReadonlySet<string> => collectInputFiles(checkout, environment)
+  return {
+    findInputFiles,
+    fileHashOf: (pathFromRoot) => (existsSync(join(root, pathFromRoot)) ? hashAt(join(root, pathFromRoot)) : undefined),
+    environmentDigestOf: (environment) => {
+      // `config` has the checkout's location and the other environments, which must not affect the digest.
+      const { config: _, ...declaration } = environment
+      const files = [...findInputFiles(environment)].sort().map((file) => [relative(root, file), hashAt(file)])
+      return createHash('sha256')
+        .update(JSON.stringify([declaration, config.settings.exclude ?? [], files]))
+        .digest('hex')
+    },
+    findUnreadFiles: (readPaths, isWanted) => {
+      const absolutePaths = new Set(readPaths.map((path) => resolve(root, path)))
+      const expandedFiles = new Set([...absolutePaths].flatMap(filesAtOrBelow))
+      return findUnreadYamlFiles(config, { expandedFiles, readPaths: absolutePaths }, textAt, isWanted)
+    },
+  }
+}
+
+/** Reads the files of one checkout. Each function takes an absolute path, and caches its result. */
+interface CachedCheckout {
+  readonly root: string
+  readonly kustomizer: Kustomizer
+  readonly textAt: (file: string) => string
+  readonly filesAtOrBelow: (path: string) => readonly string[]
+  readonly releasePathsIn: (file: string) => ReleasePathRefs
+}
+
+/** Starts from the paths that the environment declares, and follows each reference to another file. */
+function collectInputFiles(
+  { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }: CachedCheckout,
+  environment: Environment,
+): ReadonlySet<string> {
+  const files = new Set<string>()
+  const visited = new Set<string>()
+  // Adds the files that rendering a path may read: those that a kustomization uses, or else all files at or below it.
+  const addInputsAt = (path: string): void => {
+    if (visited.has(path) || !existsSync(path)) return
+    visited.add(path)
+    const isKustomization = isDirectory(path) && kustomizer.kustomizationAt(path) !== undefined
+    if (isKustomization) {
+      for (const usedPath of [...kustomizer.inputPathsOf(path), ...listArgoOverrideFiles(path)]) addInputsAt(usedPath)
+      const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.kustomizationAt(path))
+      if (!mayReadOtherFiles) return
+    }
+    for (const file of filesAtOrBelow(path)) {
+      files.add(file)
+      if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
+      for (const chart of localDependenciesOf(file, root)) addInputsAt(chart)
+    }
+  }
+  for (const path of declaredPaths(environment)) addInputsAt(resolve(path))
+  const hasReleases = [...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))
+  if (!hasReleases) return files
+  // Flux leaves out the files that match the patterns in .sourceignore.
+  addInputsAt(join(root, '.sourceignore'))
+  // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
+  // template or variable (`hasDynamicPath`), it could be any file of the repository.
+  let previousSize = 0
+  while (previousSize < files.size) {
+    previousSize = files.size
+    const pathRefs = [...files].filter(mayHaveManifests).map(releasePathsIn)
+    if (pathRefs.some(({ hasDynamicPath }) => hasDynamicPath)) return new Set([...files, ...filesAtOrBelow(root)])
+    for (const path of resolveReleasePathRefs(pathRefs, root)) addInputsAt(path)
+  }
+  return files
+}
+
+/** For a Chart.yaml, returns the charts elsewhere in the repository that it depends on. */
+function localDependenciesOf(file: string, root: string): readonly string[] {
+  if (basename(file) !== 'Chart.yaml') return []
+  return findUnvendoredDependencies(dirname(file), root).flatMap(({ localChartPath }) => localChartPath ?? [])
+}
+
+const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
+
+/**
+ * Reports whether a kustomization uses generator or transformer plugins, whose configuration may name any file next to
+ * it.
+ */
+function hasPlugins(kustomization: Kustomization | undefined): boolean {
+  return (kustomization?.fields['generators'] ?? kustomization?.fields['transformers']) !== undefined
+}

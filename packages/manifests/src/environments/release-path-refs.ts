@@ -1,0 +1,70 @@
+// Finds the repository paths that a manifest may name for a release: a directory or chart that a Flux Kustomization, a
+// HelmRelease or an Argo CD Application deploys. environment-files.ts follows these paths to learn which files to watch
+// for changes. Nothing is rendered, so the search uses patterns, and prefers finding too many paths to missing one.
+
+import { join, resolve } from 'node:path'
+import { stringsOf } from '../fields.ts'
+import { parseReleases } from '../gitops/releases.ts'
+import { isInside } from '../kustomizations.ts'
+import { isDirectory } from '../read-file.ts'
+
+/** Matches a text that may declare a release. */
+export const releasePattern: RegExp = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
+
+/** The paths in one file that a Flux or Argo CD release may read. */
+export interface ReleasePathRefs {
+  /** Paths relative to the repository root, such as a release's source directory. */
+  readonly relativeToRoot: readonly string[]
+  /** Paths relative to a release's source directory, such as components and values files. */
+  readonly relativeToSource: readonly string[]
+  /** Whether a path may come from a template or variable. */
+  readonly hasDynamicPath: boolean
+}
+
+/**
+ * Returns the absolute paths inside the repository. Each `relativeToSource` path is tried in every source directory.
+ */
+export function resolveReleasePathRefs(pathRefs: readonly ReleasePathRefs[], root: string): readonly string[] {
+  const fromRoot = [...new Set(pathRefs.flatMap(({ relativeToRoot }) => relativeToRoot))]
+  const fromSource = pathRefs.flatMap(({ relativeToSource }) => relativeToSource)
+  const sources = fromRoot.map((path) => join(root, path)).filter((path) => isInside(path, root))
+  const inSources = sources.filter(isDirectory).flatMap((source) => fromSource.map((path) => resolve(source, path)))
+  return [...sources, ...inSources].filter((path) => isInside(path, root)).map((path) => resolve(path))
+}
+
+/** Finds the paths that a file may name for a release, either by declaring the release or by patching it. */
+export function findReleasePathRefs(text: string, file: string): ReleasePathRefs {
+  // The CRDs of Flux and Argo CD mention the same names, but deploy nothing.
+  const isCrd = /^kind: CustomResourceDefinition/m.test(text)
+  const isRelease = !isCrd && releasePattern.test(text)
+  // A patch or replacement names the field that it changes, as in `/spec/path` or `spec.chart`.
+  const isPatch = !isCrd && /spec[/.](?:path|chart|sources?|components)\b/.test(text)
+  const releases = isRelease ? parseReleases(text, file) : []
+  // `kustomizeEdits` are the fields that a release sets in its kustomization.yaml.
+  const releasePaths = releases.flatMap(({ path, helm }) => [path ?? [], helm?.valuesFiles ?? []].flat())
+  const components = releases.flatMap(({ kustomizeEdits }) => stringsOf(kustomizeEdits?.['components']))
+
+  // A patch is not a whole release, so `parseReleases` misses its paths. Also take any text that looks like a path.
+  const isKustomizationFile = (path: string): boolean => /kustomization\.ya?ml$/.test(path)
+  const possiblePaths = [...text.matchAll(possiblePathPattern)].map(([, value, fileName]) => value ?? fileName ?? '')
+  const mayNameParentPaths = (isRelease || isPatch) && !isKustomizationFile(file)
+  const parentPaths = mayNameParentPaths ? (text.match(/\.\.\/[\w./-]+/g) ?? []) : []
+
+  // A path is unknown if it is in a Helm template, has a variable, or may be changed by a patch or a replacement
+  // (`fieldPaths`) in a way that is not followed here.
+  const isTemplate = isRelease && file.includes('/templates/')
+  const hasVariable = [...releasePaths, ...components].some((path) => path.includes('$'))
+  const isIndirectPatch = isPatch && /\$\{|fieldPaths|\/spec\/(?:components|\S*valueFiles)/.test(text)
+  return {
+    relativeToRoot: [...releasePaths, ...possiblePaths.filter((path) => !isKustomizationFile(path))],
+    relativeToSource: [...components, ...parentPaths],
+    hasDynamicPath: isTemplate || hasVariable || isIndirectPatch,
+  }
+}
+
+/**
+ * Captures either the value of a key `path`, `chart` or `value` (`./apps` in `path: ./apps`), or the path of any YAML
+ * file, without a leading reference to an Argo CD source (`prod.yaml` in `$values/prod.yaml`).
+ */
+const possiblePathPattern =
+  /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g

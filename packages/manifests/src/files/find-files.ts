@@ -1,0 +1,179 @@
+// Collects the manifests that `-f` and `-k` name: reads files, walks directories, and renders charts and
+// kustomizations. load-files.ts decodes the result.
+//
+// A file's `name` is the path shown to the user. Its `id` is its path below the directory that was given, by which a
+// diff pairs the files of two checkouts. Input that cannot be read as manifests is listed as `skipped`, with hashes of
+// its content, so that a diff can still report that it changed.
+//
+// A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
+
+import { join, resolve } from 'node:path'
+import { ArgumentError, type Input, type ManifestFile, type Skipped } from '@kubewire/analysis'
+import type { Problem } from '@kubewire/kube-model'
+import { substituteVariables } from '../gitops/flux-variables.ts'
+import { createTemplateLocator, listChartTemplates } from '../helm/chart-output.ts'
+import { findExtraValuesFiles } from '../helm/values-files.ts'
+import { repositoryRoot } from '../kustomizations.ts'
+import { createKustomizer, sourcePositionsOf } from '../kustomize/kustomizer.ts'
+import { isChart, isDirectory, readFileText } from '../read-file.ts'
+import { type HelmTemplateOptions, startHelmTemplate } from '../render.ts'
+import { renderTree } from '../repository/render-repository.ts'
+import type { ManifestTree } from '../repository/repository.ts'
+import { scanDirectory } from '../repository/scan-directory.ts'
+import type { UnstableFields } from '../unstable/unstable-fields.ts'
+import { createWorkspace, type Workspace } from '../workspace.ts'
+
+/** The values of the command-line flags that select files. The inherited `values` is Helm's `--values`. */
+export interface FileFlags extends HelmTemplateOptions {
+  readonly filename: readonly string[]
+  readonly kustomize?: readonly string[]
+  readonly recursive: boolean
+  readonly exclude?: readonly string[]
+  /**
+   * Whether rendering may download remote resources. If undefined, only the kustomizations in `kustomize` may, as with
+   * kubectl.
+   */
+  readonly 'allow-downloads'?: boolean | undefined
+  /** The values for `${name}` placeholders in the manifests. */
+  readonly variables?: { readonly [name: string]: string }
+}
+
+/** Hooks that only the command line uses. */
+export interface ReadHooks {
+  /** Reports a step. `isSlow` is true for rendering, which may run helm or kubectl. */
+  readonly onProgress?: (text: string, isSlow?: boolean) => void
+  /** The text of paths that the caller has already read, such as standard input and pipes. */
+  readonly preloadedTexts?: ReadonlyMap<string, string>
+  /** If set, charts are checked for unstable fields, which are pinned in it. */
+  readonly unstableFields?: UnstableFields | undefined
+}
+
+/** The collected manifest texts, and what was skipped. */
+export interface CollectedManifests {
+  readonly files: ManifestFile[]
+  readonly skipped: Skipped[]
+  readonly problems: Problem[]
+  /** The Flux and Argo CD objects, such as `HelmRelease shop/web`, that were rendered or are already in `skipped`. */
+  readonly followedReleases: Set<string>
+  /**
+   * How each directory, file and release is deployed, by its ID, so that a diff can report a change. Examples are
+   * `included by nothing` for a file, and `./apps of GitRepository main` for a release.
+   */
+  readonly origins: Map<string, string>
+  /** The templates of the Helm charts that were rendered. */
+  readonly templates: NonNullable<Input['templates']>[number][]
+  /** Whether a subdirectory was skipped because `-R` was not given. */
+  hasSkippedSubdirectories: boolean
+}
+
+/**
+ * Reads the named files, and renders the named charts and kustomizations. With `recursive`, it also renders those found
+ * in directories. `workspace` runs helm and kubectl and holds their temporary files. It is closed before this returns.
+ */
+export function collectManifests(
+  flags: FileFlags,
+  hooks: ReadHooks,
+  workspace: Workspace = createWorkspace(hooks.unstableFields),
+): CollectedManifests {
+  const collected: CollectedManifests = {
+    files: [],
+    skipped: [],
+    problems: [],
+    followedReleases: new Set(),
+    origins: new Map(),
+    templates: [],
+    hasSkippedSubdirectories: false,
+  }
+  const reportRendering = (path: string): void => {
+    const isSlow = true
+    hooks.onProgress?.(`rendering ${path}`, isSlow)
+  }
+  // Adds a file with the user's `${name}` variables replaced. The `undefined` means that there are no Flux variables.
+  const addFile = (file: ManifestFile): void => {
+    collected.files.push({ ...file, text: substituteVariables(file.text, undefined, flags.variables) })
+  }
+  const addChart = (chart: string): void => {
+    reportRendering(chart)
+    const waitForOutput = startHelmTemplate(workspace, chart, flags)
+    const text = waitForOutput()
+    addFile({ name: join(chart, '(rendered)'), text, locate: createTemplateLocator(chart, text) })
+    // The chart is the directory that was given, so IDs are relative to it.
+    const root = chart
+    collected.templates.push(...listChartTemplates(chart, root, text))
+    const usedValuesFiles = (flags.values ?? []).map((file) => resolve(file))
+    collected.skipped.push(
+      ...findExtraValuesFiles(chart, root).filter(({ name }) => !usedValuesFiles.includes(resolve(name))),
+    )
+  }
+  const addKustomization = (directory: string): void => {
+    reportRendering(directory)
+    const allowsDownloads = flags['allow-downloads'] !== false
+    const kustomizer = createKustomizer(workspace, repositoryRoot(directory), allowsDownloads)
+    const { waitForOutput, omittedRemotes, resourcePaths } = kustomizer.startRendering(directory)
+    const text = waitForOutput()
+    addFile({ name: join(directory, '(rendered)'), text, ...sourcePositionsOf({ resourcePaths }, directory) })
+    // Each `remoteRef` is a remote resource or chart that was not downloaded.
+    for (const { remoteRef, digest } of omittedRemotes)
+      collected.skipped.push({ name: `${remoteRef} in ${directory}`, id: remoteRef, reason: 'remote', digest })
+  }
+  try {
+    for (const path of flags.filename) {
+      if (!isDirectory(path))
+        addFile({
+          name: path === '-' ? 'standard input' : path,
+          text: hooks.preloadedTexts?.get(path) ?? readFileText(path),
+        })
+      else if (isChart(path)) addChart(path)
+      else if (flags.recursive)
+        addRenderedTree(workspace, scanDirectory(path, flags, collected), flags, hooks, collected)
+      else for (const file of scanDirectory(path, flags, collected).files) addFile(file)
+    }
+    for (const directory of flags.kustomize ?? []) addKustomization(directory)
+    return collected
+  } finally {
+    workspace.close()
+  }
+}
+
+/**
+ * Rejects Helm options that would have no effect.
+ *
+ * @throws ArgumentError when `values`, `set` or a `release` other than Helm's default `release-name` is given, and none
+ * of the paths is a chart
+ */
+export function rejectUnusedHelmOptions(
+  { values = [], set = [], release = 'release-name' }: HelmTemplateOptions,
+  paths: readonly string[],
+): void {
+  const hasHelmOptions = values.length > 0 || set.length > 0 || release !== 'release-name'
+  if (hasHelmOptions && !paths.some(isChart))
+    throw new ArgumentError(
+      'values, set and release apply only if a path is the chart itself; name the chart, or give it its values in kubewire.yaml',
+    )
+}
+
+/** Renders a directory tree as it would be deployed, and adds the result to `collected`. */
+function addRenderedTree(
+  workspace: Workspace,
+  tree: ManifestTree,
+  flags: FileFlags,
+  { onProgress }: ReadHooks,
+  collected: CollectedManifests,
+): void {
+  const { namespace, variables, 'allow-downloads': allowsDownloads = false } = flags
+  const { files, skipped, problems, followedReleases, origins, valuesFiles, templates } = renderTree(workspace, tree, {
+    allowsDownloads,
+    namespace,
+    variables,
+    onProgress,
+  })
+  // A values file that a Flux or Argo CD object passes to Helm is neither a manifest nor skipped input.
+  const isNotUsedAsValues = ({ name }: { readonly name: string }): boolean => !valuesFiles.has(resolve(name))
+  const extraValuesFiles = tree.charts.flatMap((chart) => findExtraValuesFiles(chart, tree.directory))
+  for (const file of files.filter(isNotUsedAsValues)) collected.files.push(file)
+  for (const entry of [...skipped, ...extraValuesFiles.filter(isNotUsedAsValues)]) collected.skipped.push(entry)
+  collected.problems.push(...problems)
+  for (const entry of templates) collected.templates.push(entry)
+  for (const name of followedReleases) collected.followedReleases.add(name)
+  for (const [id, origin] of origins) collected.origins.set(id, origin)
+}

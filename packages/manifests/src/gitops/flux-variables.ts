@@ -1,0 +1,69 @@
+// Substitutes `${name}` variables in rendered manifests, as a Flux Kustomization's `postBuild` does, and finds those
+// that remain. It runs on the text of each file, chart or kustomization before that is decoded.
+// Source: the API reference of kustomize.toolkit.fluxcd.io/v1.
+
+import { parseYamlOrKeepText } from '@kubewire/analysis/internal'
+import { isEmpty } from '../fields.ts'
+import type { Release } from './release.ts'
+
+/**
+ * Applies Flux's `${name}` substitution to each YAML document that lacks the label or annotation
+ * `kustomize.toolkit.fluxcd.io/substitute: disabled`. A variable without a value or default is left in place, so that
+ * it is not mistaken for an empty string.
+ *
+ * @param fluxVariables - the Kustomization's variables, or `undefined` if it does not substitute
+ * @param userVariables - the user's variables, which also apply where no Kustomization substitutes
+ */
+export function substituteVariables(
+  text: string,
+  fluxVariables: Release['variables'],
+  userVariables: Release['variables'] = {},
+): string {
+  if (fluxVariables === undefined && isEmpty(userVariables)) return text
+  const allVariables = { ...userVariables, ...fluxVariables }
+  // `$${name}` is Flux's escape for a literal `${name}`, so the pattern skips it.
+  const replace = (document: string): string =>
+    document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
+      const value = Object.hasOwn(allVariables, name) ? String(allVariables[name]) : undefined
+      // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
+      if (value === undefined && fluxVariables === undefined) return whole
+      return expandVariable(value, operation) ?? whole
+    })
+  const disablesSubstitution = /^ {2,4}kustomize\.toolkit\.fluxcd\.io\/substitute: *["']?disabled/m
+  return text
+    .split(/^(?=---)/m)
+    .map((document) => (disablesSubstitution.test(document) ? document : replace(document)))
+    .join('')
+}
+
+/**
+ * Evaluates the `operation` that follows the name in `${name…}`: a default (`:=text` or `:-text`), a substring
+ * (`:start:length`) or a replacement (`/from/to`, or `//from/to` for all). Returns `undefined` for any other
+ * operation, or if the variable has neither a value nor a default. An empty operation gives the value itself.
+ */
+function expandVariable(value: string | undefined, operation: string): string | undefined {
+  const [, fallback] = /^:?[=-](.*)$/.exec(operation) ?? []
+  if (fallback !== undefined) return value || fallback
+  if (value === undefined || operation === '') return value
+  const [, start, length] = /^:(\d+)(?::(\d+))?$/.exec(operation) ?? []
+  if (start !== undefined) return value.slice(Number(start)).slice(0, Number(length ?? value.length))
+  const [, isGlobal, from, to = ''] = /^\/(\/?)([^/#%\\$][^/\\$]*)\/([^/\\$]*)$/.exec(operation) ?? []
+  if (from === undefined) return undefined
+  return isGlobal ? value.replaceAll(from, to) : value.replace(from, to)
+}
+
+/** Returns the names of the `${…}` variables that remain in the networking objects of a rendered text. */
+export function findUnresolvedVariables(text: string): readonly string[] {
+  // Skip snippet annotations, which use the same syntax for nginx variables.
+  const withoutSnippets = (key: string, value: unknown): unknown => (key.endsWith('-snippet') ? undefined : value)
+  if (!text.includes('${')) return []
+  const names: string[] = []
+  for (const document of text.split(/^---/m)) {
+    if (!document.includes('${') || !networkingKind.test(document)) continue
+    const json = JSON.stringify(parseYamlOrKeepText(document), withoutSnippets)
+    for (const [, name = ''] of json.matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g)) names.push(name)
+  }
+  return names
+}
+
+const networkingKind = /^ {0,2}"?kind"?: *["']?(?:Service|Ingress|Gateway|\w+Route|NetworkPolicy)\b/m

@@ -1,0 +1,74 @@
+// Summarizes a chart, kustomization or Flux or Argo CD release that could not be rendered. release-renderer.ts records
+// the summary, so that a diff can detect changes and other analyses know what may be missing.
+
+import type { Skipped } from '@kubewire/analysis'
+import { digestOf, hostnamesInText } from '@kubewire/analysis/internal'
+import type { Release } from '../gitops/release.ts'
+import { digestReleaseInputs, readAndParseFiles } from '../gitops/release-values.ts'
+import { listFilesAt, readTextsAt } from '../read-file.ts'
+import { type Repository, resolveInRepository } from './repository.ts'
+
+/**
+ * Summarizes a release from the text of its inputs:
+ *
+ * - `digest` is one hash of them all.
+ * - `values` has a hash for each Helm value, spec field and so on, so that a diff can name the one that changed.
+ * - `hosts` lists the host names that they mention.
+ * - `policiesIn` is the namespace in which the release may create NetworkPolicies, or `*` for any.
+ *
+ * @param path - the release's chart or directory, or `undefined` if it is not in the repository
+ * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. If none does, it is not
+ * known where the release is installed, so its policies are not reported.
+ */
+export function summarizeUnrenderedRelease(
+  repository: Repository,
+  release: Release,
+  path: string | undefined,
+  isDeployed: boolean,
+): Pick<Skipped, 'digest' | 'values' | 'hosts' | 'policiesIn'> {
+  const { namespace = '*', helm } = release
+  const files = listSourceInputPaths(repository, path).flatMap(listFilesAt)
+  const sourceTexts = files.flatMap(readTextsAt)
+  const values = [
+    ...(helm?.valuesFiles ?? []).flatMap((file) => resolveInRepository(repository, file) ?? []).flatMap(readTextsAt),
+    ...(helm?.values ?? []),
+  ]
+  const hasPolicies =
+    sourceTexts.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text))
+  const hosts = hostnamesInText(
+    [...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'),
+  )
+  return {
+    // Users store this digest in test snapshots, so the list must not change. `relevantSpec` is the spec without
+    // the fields that cannot affect networking, and `remoteChart` is its chart if that is not in the repository.
+    digest: digestOf([
+      release.relevantSpec,
+      release.remoteChart,
+      release.variables,
+      helm?.set,
+      helm?.setString,
+      values,
+      sourceTexts,
+    ]),
+    values: digestReleaseInputs(
+      release,
+      values,
+      readAndParseFiles(
+        // Documentation is not deployed.
+        files.filter((file) => !file.endsWith('.md')),
+        path ?? '',
+      ),
+    ),
+    ...(hosts.length > 0 ? { hosts } : {}),
+    ...(isDeployed && hasPolicies ? { policiesIn: namespace } : {}),
+  }
+}
+
+/**
+ * Returns the paths that make up the source at `path`: for a kustomization, all local files and charts that it uses,
+ * and otherwise `path` itself.
+ */
+export function listSourceInputPaths({ kustomizer }: Repository, path: string | undefined): readonly string[] {
+  if (path === undefined) return []
+  return kustomizer.kustomizationAt(path) ? kustomizer.inputPathsOf(path) : [path]
+}
