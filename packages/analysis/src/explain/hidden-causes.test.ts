@@ -115,6 +115,44 @@ it.each([
   expect(await explain(objects, { to: `${scheme}://shop.test/`, credentials: ['all'] })).toMatchObject({ verdict })
 })
 
+const ca = secret('shop/ca', { 'ca.crt': pem.certificate })
+const withFilter = routed({
+  filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }],
+})
+const ownRange = (range) => [
+  controllerSettings(allowList),
+  configMap('shop/own', { 'whitelist-source-range': range }),
+  ...withFilter,
+]
+const secure = { to: 'https://shop.test/', credentials: ['all'] }
+it.each([
+  ["a route's own allow list with the client", ownRange('203.0.113.0/24'), {}, 'unknown'],
+  ["a route's own allow list without the client", ownRange('192.0.2.0/24'), {}, 'fails'],
+  [
+    'a preflight behind a client certificate',
+    [ca, site({ 'auth-tls-secret': 'shop/ca', 'enable-cors': 'true' })],
+    { ...secure, method: 'OPTIONS' },
+    'fails',
+  ],
+  [
+    'a GET behind a client certificate',
+    [ca, site({ 'auth-tls-secret': 'shop/ca', 'enable-cors': 'true' })],
+    secure,
+    'reaches',
+  ],
+  ['an unknown host and an include', [controllerSettings({ 'http-snippet': 'include sites.conf;' })], {}, 'unknown'],
+  ['an unknown host and a harmless snippet', [controllerSettings({ 'http-snippet': 'expires 1h;' })], {}, 'fails'],
+])('decides a request with %s', async (_, objects, more, verdict) => {
+  expect(await explain([...app('shop/web'), ...objects], { ...question, ...more }, { isComplete: true })).toMatchObject(
+    { verdict },
+  )
+})
+
+it('names no backend if a snippet proxies elsewhere', async () => {
+  const settings = controllerSettings({ 'location-snippet': 'if ($uri) { proxy_pass http://192.0.2.1; }' })
+  expect(routedServices(await explain([...app('shop/web'), site(), settings], question))).toEqual([])
+})
+
 const restricted = { type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8'] }
 const externalIPs = ['203.0.113.30']
 it.each([

@@ -91,7 +91,7 @@ export function expandVariables(text: string, state: RequestState): string {
 export function variableValue(name: string, state: RequestState): string {
   if (/^\d+$/.test(name)) return state.captures.get(name) ?? ''
   const value = state.values.get(name) ?? mapOrGeoValue(name, state) ?? builtInValue(name.toLowerCase(), state)
-  if (value === undefined || placeholderVariables.has(name) || state.uncertainty?.variables.has(name))
+  if (value === undefined || isPlaceholder(name, state) || state.uncertainty?.variables.has(name))
     state.uncertainty?.reads.push(name)
   if (value !== undefined) return value
   state.unknown.add(name)
@@ -108,8 +108,10 @@ function builtInValue(name: string, state: RequestState): string | undefined {
   return undefined
 }
 
-/** The variables below whose value differs from that of a running nginx. */
-const placeholderVariables: ReadonlySet<string> = new Set(['hostname', 'remote_port'])
+/** Reports whether one of the variables below may have another value in a running nginx. */
+function isPlaceholder(name: string, { request }: RequestState): boolean {
+  return name === 'hostname' || name === 'remote_port' || (request.scheme === 'https' && name.startsWith('ssl_client_'))
+}
 
 /** The built-in variables with a fixed name. Those that the simulator has no input for get a placeholder. */
 const fixedNameVariables: { readonly [name: string]: (state: RequestState) => string | undefined } = {

@@ -71,12 +71,22 @@ export function prepareSimulation(
  */
 export function findSnippetHop(
   trace: Trace,
-  object: ObjectRef,
+  object?: ObjectRef,
 ): { readonly hop: Hop; readonly followsAccess: boolean } | undefined {
-  const undecided = findUndecided(trace)
+  const undecided = findUndecided(trace) ?? findSnippetProxy(trace)
   if (undecided === undefined) return undefined
   const hop = unknownHop('route', { what: printUndecided(undecided), object, fix: 'try the request' })
   return { hop: { ...hop, directive: undecided.directive }, followsAccess: undecided.followsAccess ?? false }
+}
+
+/** Finds a snippet's own `proxy_pass` to an address, which is not followed. */
+function findSnippetProxy({ steps, outcome, variables, beforeErrorPage }: Trace): ReturnType<typeof findUndecided> {
+  if (outcome.kind !== 'proxy' || beforeErrorPage || outcome.upstream === variables['proxy_upstream_name'])
+    return undefined
+  const isBySnippet = steps.some(({ phase, node }) => phase === 'content' && node?.isSnippet)
+  return isBySnippet
+    ? { part: 'outcome', directive: `${outcome.by} ${outcome.target}`, followsAccess: true }
+    : undefined
 }
 
 /**

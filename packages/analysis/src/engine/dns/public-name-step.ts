@@ -4,10 +4,13 @@
 // An *entry point* is an Ingress class or Gateway that could take the request. Its `hostMatchRank` is, from best to
 // worst: `exactHostRank`, that of a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
 
+import { simulateController } from '@kubewire/nginx-gen/internal'
+import { inferMainController } from '../../input/find-controller.ts'
 import { vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
+import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
 import { type ExplainContext, noteAssumption } from '../explain-context.ts'
-import { unknownHop } from '../hop.ts'
+import { decidingHop, unknownHop } from '../hop.ts'
 import { continueAfter, type EntryPoint, nextStep, type StepInputs, type StepPlan } from '../plan.ts'
 import { externalAddresses, externalDnsHostnames, findPortByNumber } from '../service/service-addresses.ts'
 import { buildWebRequest, planServiceCall } from '../web/controller-service.ts'
@@ -43,7 +46,8 @@ export function runPublicNameStep(context: ExplainContext, { from, target, name 
   const entryPoints = allEntryPoints.filter((one) => one.hostMatchRank < rankLimit || withAddress.includes(one))
   const [firstEntryPoint] = entryPoints
   if (firstEntryPoint === undefined) {
-    if (publishingService === undefined) return toUnservedName(context, from, request, name)
+    if (publishingService === undefined)
+      return unlessSnippetServes(context, request, toUnservedName(context, from, request, name))
     return planServiceCall(context, target, { from, service: publishingService, port, protocol, via: 'loadBalancer' })
   }
 
@@ -61,7 +65,27 @@ export function runPublicNameStep(context: ExplainContext, { from, target, name 
         fix: "ask for the Gateway's address",
       }),
     ]
-  return throughPublicDns(context, from, request, entryPoints, { name, isEntryPointAddress: withAddress.length > 0 })
+  const plan = throughPublicDns(context, from, request, entryPoints, {
+    name,
+    isEntryPointAddress: withAddress.length > 0,
+  })
+  return entryPoints.some(({ hasOtherController }) => hasOtherController)
+    ? plan
+    : unlessSnippetServes(context, request, plan)
+}
+
+/** A request that no rule serves fails, unless a snippet of the controller's ConfigMap may serve it. */
+function unlessSnippetServes({ input, options }: ExplainContext, request: WebRequest, plan: StepPlan): StepPlan {
+  return [
+    continueAfter(plan, (hops) => {
+      const { verdict, stage, needsLogin, ranges } = decidingHop(hops) ?? {}
+      if (!isHttp(request) || verdict !== 'fails' || stage !== 'route' || needsLogin || ranges) return hops
+      const { value: model } = inferMainController(input, options.ingress).translation
+      const [{ trace, decision }] = simulateController(...prepareSimulation(model, request, 'actual')).branches
+      const snippet = findSnippetHop(trace)
+      return snippet && (!snippet.followsAccess || decision.kind === 'unknown') ? [snippet.hop] : hops
+    }),
+  ]
 }
 
 /** Continues through the entry points, on the assumption that public DNS points the name at their controller. */

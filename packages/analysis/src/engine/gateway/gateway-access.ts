@@ -4,8 +4,11 @@
 // A Gateway's *parameters* are the ConfigMap in its `spec.infrastructure.parametersRef`. Only a Gateway that is served
 // by ingress-ts, Kubewire's controller, has an `nginxModel`.
 
+import { keyOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { simulateController } from '@kubewire/nginx-gen/internal'
 import { allowsWholeIpFamily, inferGatewayAccess } from '../../input/access.ts'
+import { prepareSimulation } from '../access/access-hops.ts'
 import { rangesContain } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, type HopProblem, unknownHop } from '../hop.ts'
@@ -65,6 +68,15 @@ export function checkSourceRanges(
     { ...nginxList('block-cidrs'), isDenylist: true, isDenialCertain: !mayBeExempt },
   ]
   return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
+}
+
+/** Reports whether nginx admits a known address. A rule's own ranges replace those of the ConfigMap. */
+export function admitsAddress({ gateway, nginxModel }: ParentGateway, request: WebRequest): boolean {
+  if (nginxModel === undefined || request.clientIp === undefined) return false
+  const { branches } = simulateController(...prepareSimulation(nginxModel, request, 'assumed'), keyOf(gateway.object))
+  return branches.every(
+    ({ trace, decision }) => trace.isGateway && ['proxied', 'needs-credentials'].includes(decision.kind),
+  )
 }
 
 /** Reports whether a solver's route, which exists only during a challenge, may take a request for this path. */

@@ -25,7 +25,7 @@ import { externalDnsHostnames } from '../service/service-addresses.ts'
 import { gatewayNameLabels, gatewayOfService } from '../web/controller-pods.ts'
 import { rankGatewayForHost } from '../web/host-rank.ts'
 import { isHttp, type WebRequest } from '../web/web-request.ts'
-import { checkSourceRanges } from './gateway-access.ts'
+import { admitsAddress, checkSourceRanges } from './gateway-access.ts'
 import { noListenerHop, type ParentGateway } from './gateway-checks.ts'
 import { matchListener, routesForHost } from './gateway-listeners.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
@@ -113,7 +113,9 @@ function buildEntryPoint(
     route: (from, currentRequest) => {
       // A request with credentials is simulated later, and that simulation applies nginx's source ranges. For such a
       // request, omit the model here, so that the ranges are not applied twice.
-      const isSimulated = currentRequest.credentials !== undefined && trafficKind === 'requests'
+      const isSimulated =
+        trafficKind === 'requests' &&
+        (currentRequest.credentials !== undefined || admitsAddress(parent, withListenerPort(currentRequest)))
       const rangeHops = checkSourceRanges(
         context,
         isSimulated ? { ...parent, nginxModel: undefined } : parent,

@@ -61,9 +61,23 @@ export function checkNginxAccess(
   // nginx checks the client's address before it sends the auth subrequest, so keep the hops about source `ranges`.
   if (authHop) return [...hops.filter(({ ranges }) => ranges !== undefined), authHop]
   if (hops.length > 0) return hops
+  // A required certificate does not hide the response that nginx gives after the handshake.
+  const { outcome } = branch.trace.beforeErrorPage ?? branch.trace
+  const isPastCertificate = request.credentials !== undefined || !checksCommonName(decision)
+  if (
+    decision.kind === 'needs-credentials' &&
+    decision.by === 'certificate' &&
+    outcome.kind === 'answer' &&
+    isPastCertificate
+  )
+    return decisionHops(model, ingress, { ...decision, kind: 'denied', by: 'directive' })
   // If the client's credentials are known, `accessControlHops` has already checked them.
   if (decision.kind === 'needs-credentials' && request.credentials) return []
   return decisionHops(model, ingress, decision)
+}
+
+function checksCommonName({ server }: Decision): boolean {
+  return server?.clientAuth?.kind === 'verify' && server.clientAuth.matchCn !== undefined
 }
 
 /** Converts the simulation's decision to a hop. Returns none if nginx lets the request continue or redirects it. */
