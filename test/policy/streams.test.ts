@@ -204,6 +204,13 @@ describe.each(['kubewire', 'cilium'])('a terminating listener of class %s', (cla
     expect(diff(withTls(terminate), broken).cut.map((one) => one.question)).toContain(question)
   })
 
+  it('notes in explain that its Secret is not in the input', async () => {
+    const notes = async (settings) => (await explain(withTls(settings), { to: 'mq.example.net:5671' })).notes
+    const note = 'Secret shop/key of listener mq is not in the input, and is assumed to exist'
+    expect(await notes(terminate)).toContain(note)
+    expect(await notes({ ...terminate, mode: 'Passthrough' })).not.toContain(note)
+  })
+
   it('loses TLS to the backend when it replaces passthrough, unless a BackendTLSPolicy applies', () => {
     const spec = {
       targetRefs: [{ group: '', kind: 'Service', name: 'api' }],
@@ -214,6 +221,19 @@ describe.each(['kubewire', 'cilium'])('a terminating listener of class %s', (cla
     expect(lost(withTls(terminate))).toEqual([`${question}: TLS to the backend`])
     expect(lost(withTls(terminate, policy))).toEqual([])
   })
+})
+
+it.each([
+  ['mq.example.net', 443, ['port 443/TLS for mq.example.net to Service shop/api:80']],
+  ['mq.example.net', 5671, []],
+  ['db.example.net', 443, []],
+  [undefined, 443, []],
+])('diff of adding a broken listener for %s on port %i beside a wildcard cuts %j', (hostname, port, expected) => {
+  const certificateRefs = [{ name: 'key', namespace: 'data' }]
+  const broken = { name: 'mq', protocol: 'TLS', port, hostname, tls: { certificateRefs } }
+  const routes = [tls('mq.example.net')]
+  const { cut } = diff(cluster('kubewire', routes), cluster('kubewire', routes, [broken]))
+  expect(cut.map(({ question }) => question).filter((text) => text.startsWith('port'))).toEqual(expected)
 })
 
 it("the source ranges of ingress-ts's ConfigMap apply to a stream", async () => {

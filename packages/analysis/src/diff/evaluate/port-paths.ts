@@ -2,7 +2,13 @@
 // node ports, external IPs, host ports and TCP/UDP listeners. Called by access/ports.ts.
 
 import { joinHostPort, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { anyHostname, type GatewaySnapshot, type ResolvedListener, wellFormed } from '@kubewire/kube-model/gateway'
+import {
+  anyHostname,
+  coveringHostnames,
+  type GatewaySnapshot,
+  type ResolvedListener,
+  wellFormed,
+} from '@kubewire/kube-model/gateway'
 import { isTerminatingTlsListener, listenerId } from '@kubewire/kube-model/internal/gateway'
 import { findPortByNumber } from '../../engine/service/service-addresses.ts'
 import { hasInternalLoadBalancer } from '../../input/access.ts'
@@ -10,7 +16,7 @@ import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { describeHostPorts } from '../../input/host-ports.ts'
 import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
-import { servedStreams } from '../../input/served-routes.ts'
+import { type ServedStream, servedStreams } from '../../input/served-routes.ts'
 import { isExposedService, listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { objectsByName } from '../samples/workloads.ts'
@@ -162,24 +168,42 @@ function exposedStreamRoutePorts({ input, model }: DiffSide): readonly ExposedPo
     // `addressFilters` has the source ranges of the Gateway's load balancer, and the two nginx lists those of its
     // proxy.
     const { isInternal, addressFilters, nginxAllowlist, nginxDenylist, objects } = gatewayExposure(input, ref)
-    return servedStreams({ listeners: listeners.flatMap(asServed) }, placeholderGatewayKeys.has(keyOf(object))).map(
-      ({ route, listener, port, hostname, backend }) => {
-        const { name, protocol } = listener.object
-        const listenerText = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
-        return {
-          subject: printRef(ref),
-          portLabel: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
-          isInternal,
-          addressFilters: [...addressFilters, { allowed: nginxAllowlist, denied: nginxDenylist }],
-          answer: admittedAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
-            backends: [resolveReachedBackend(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
-            objects: [...objects, route],
-            ...(hasTlsToBackend(input, listener, backend) && { guards: [{ name: 'TLS to the backend' }] }),
-          }),
-        }
-      },
-    )
+    const streams = servedStreams({ listeners: listeners.flatMap(asServed) }, placeholderGatewayKeys.has(keyOf(object)))
+    // Other controllers may fall back to a less specific listener.
+    const isolatedListeners = listeners.flatMap((one) => ownListeners.get(listenerId(one)) ?? [])
+    const reachable = streams.filter((stream) => !isShadowed(stream, isolatedListeners))
+    return reachable.map(({ route, listener, port, hostname, backend }) => {
+      const { name, protocol } = listener.object
+      const listenerText = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
+      return {
+        subject: printRef(ref),
+        portLabel: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
+        isInternal,
+        addressFilters: [...addressFilters, { allowed: nginxAllowlist, denied: nginxDenylist }],
+        answer: admittedAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
+          backends: [resolveReachedBackend(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
+          objects: [...objects, route],
+          ...(hasTlsToBackend(input, listener, backend) && { guards: [{ name: 'TLS to the backend' }] }),
+        }),
+      }
+    })
   })
+}
+
+/** Reports whether a more specific TLS listener reserves the server name, which it does even without a certificate. */
+function isShadowed({ listener, hostname, port }: ServedStream, listeners: readonly ResolvedListener[]): boolean {
+  const names = coveringHostnames(hostname)
+  const moreSpecific = names.slice(0, names.indexOf(listener.hostname))
+  return (
+    listener.object.protocol === 'TLS' &&
+    listeners.some(
+      (one) =>
+        one.object.protocol === 'TLS' &&
+        one.object.port === port &&
+        one.heldSocket !== undefined &&
+        moreSpecific.includes(one.hostname),
+    )
+  )
 }
 
 /** Reports whether a TLS listener passes TLS through, or a BackendTLSPolicy encrypts its connections again. */

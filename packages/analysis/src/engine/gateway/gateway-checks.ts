@@ -12,6 +12,7 @@ import {
   type ResolvedListener,
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
+import { isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { attachedPolicies, routeOrGatewayManifest } from '../../input/attached-policies.ts'
 import { completenessAdvice } from '../../input/completeness.ts'
@@ -84,6 +85,10 @@ export function checkListener(
         fix: 'create the TLS Secret',
       }),
     ]
+  if (missingSecret !== undefined && isTerminatingTlsListener(object))
+    context.notes.add(
+      `${printRef(missingSecret)} of listener ${object.name} is not in the input, and is assumed to exist`,
+    )
   const className = gateway.object.spec?.gatewayClassName ?? ''
   const gatewayClass = (context.snapshot as GatewaySnapshot).gatewayClasses?.get(className)
   const knowsAllClasses = context.input.isCluster && context.inputHasAll('GatewayClass')
