@@ -1,8 +1,9 @@
 // Tests the webhook over TLS on loopback: its decisions, invalid requests, and certificate reloading.
 
 import { createHash, generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { request } from 'node:https'
+import { Agent, request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createLog } from '@kubewire/daemon-kit'
@@ -77,6 +78,15 @@ describe('the admission webhook', () => {
     const bad = JSON.parse((await ask(review('shop example'))).text) as { response: object }
     expect(good.response).toMatchObject({ uid: 'u-1', allowed: true })
     expect(bad.response).toMatchObject({ uid: 'u-1', allowed: false, status: { reason: 'BadRequest' } })
+  })
+
+  it('leaves no idle connection, whose timeout could reset the next review', async () => {
+    const agent = new Agent({ keepAlive: true, rejectUnauthorized: false })
+    const sent = request({ host: '127.0.0.1', port: open.port, method: 'POST', agent })
+    const [response] = await once(sent.end(review('shop.example.org')), 'response')
+    await once(response.resume(), 'end')
+    agent.destroy()
+    expect([response.statusCode, response.headers.connection]).toEqual([200, 'close'])
   })
 
   it.each([

@@ -180,7 +180,9 @@ function buildReviewResponse(
     kind: 'AdmissionReview',
     response,
   })
-  return { contentType: 'application/json', body }
+  // The API server keeps an idle connection longer than this server does, and does not retry a review that it sends
+  // while the connection is being closed. So no connection is reused.
+  return { contentType: 'application/json', headers: { connection: 'close' }, body }
 }
 
 async function readKeyPair({
