@@ -1,5 +1,4 @@
-// Follows a connection through a Gateway's TLS, TCP or UDP listener and its routes, for `explain`. Called from
-// gateway-hop.ts. The result is a `StepPlan`: the reported results (*hops*), and the steps still to run.
+// Follows a connection through a Gateway's TLS, TCP or UDP listener and its routes, for `explain`.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
