@@ -61,6 +61,19 @@ export function seededCluster(random: Seeded): readonly KubeObject[] {
   ]
 }
 
+/** A working Service whose only entry point is an external IP, which few seeds have. */
+export const externalIpApplication = [
+  pod('tea', 'legacy-0', '10.244.2.100', 'node-1', 8080, true),
+  object('v1 Service', 'tea', 'legacy', {
+    spec: {
+      selector: { app: 'legacy' },
+      clusterIP: '10.96.7.100',
+      externalIPs: ['203.0.113.119'],
+      ports: [{ port: 80, targetPort: 8080 }],
+    },
+  }),
+]
+
 /**
  * The older of two objects wins a conflict, and ages count in seconds. Created in the order in which names decide
  * between equal ages, the same objects win wherever a new second begins.

@@ -15,7 +15,13 @@ import { bundleDaemon } from '../harness/daemon.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 import { aboutServiceConnection, connectionsTo } from './assertions/about-services.ts'
 import { createEvaluator, withoutPods } from './assertions/evaluate.ts'
-import { inOrderOfPrecedence, seededAttempt, seededCluster, withAges } from './referee-cluster.ts'
+import {
+  externalIpApplication,
+  inOrderOfPrecedence,
+  seededAttempt,
+  seededCluster,
+  withAges,
+} from './referee-cluster.ts'
 
 const firstSeed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
 const wanted = Number(process.env['KUBEWIRE_QUESTIONS'] ?? 200)
@@ -58,13 +64,14 @@ describe.skipIf(whyNoNetns() !== undefined)('explain and the daemons', () => {
   /** For each question, what `explain` says and what happens; and the assertions that wrongly pass. */
   async function round(seed, count, child, { findWrongPasses }) {
     const random = seeded(seed)
-    const objects = seededCluster(random)
+    const sampled = seededCluster(random)
+    const objects = [...sampled, ...externalIpApplication]
     const textOf = (all) => all.map((object) => `---\n${JSON.stringify(object)}\n`).join('')
     const text = textOf(inOrderOfPrecedence(objects))
     const input = readManifests(`${baseManifests}${textOf(withAges(objects))}`)
     const jobs = objects.filter(({ kind }) => kind === 'Service').flatMap(connectionsTo)
     for (let at = 0; at < count; at++) {
-      const attempt = seededAttempt(random, objects)
+      const attempt = seededAttempt(random, sampled)
       const diagnosis = await explain(input, attempt.question, { isComplete: true })
       const ends = diagnosis.backends.map(
         ({ workload, port }) => `${input.snapshot.pods.get(workload?.name, workload?.namespace)?.status.podIP}:${port}`,
