@@ -1,6 +1,6 @@
 -- Applies the filters and timeouts of a Gateway API rule (its *action*) in each nginx phase.
--- generate/routing/gateway-entries/gateway-entry.ts describes the data, and simulate/gateway-action.ts is the simulator's copy of this
--- logic.
+-- generate/routing/gateway-entries/gateway-entry.ts describes the data, and simulate/gateway-action.ts is the
+-- simulator's copy of this logic.
 --
 -- A request passes through `hand_over`, `begin`, `change_request`, `change_response` and `watch_body`, in that order.
 -- Between phases, its state is in these fields of ngx.ctx, each with the prefix `kubewire_`:

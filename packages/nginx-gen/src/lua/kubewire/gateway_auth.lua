@@ -1,5 +1,5 @@
 -- Implements Gateway API's ExternalAuth filter. auth_request can deny only with 401 or 403, so its subrequest stores
--- the authentication service's response in a variable, and the access phase decides. generate/routing/gateway-conf/gateway-auth.ts
+-- the authentication service's response in a variable, and the access phase decides. gateway-conf/gateway-auth.ts
 -- renders the subrequest. Throughout this file, `auth` is the filter (`AuthEntry` in gateway-entry.ts).
 
 local backends = require("kubewire.backends")

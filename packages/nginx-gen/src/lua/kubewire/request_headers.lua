@@ -1,5 +1,5 @@
 -- Filters request headers. For Gateway API routes, nginx is configured to accept large headers and names with
--- underscores, which it would normally reject or drop (see generate/routing/gateway-conf/gateway-headers.ts). This module restores
+-- underscores, which it would normally reject or drop (see gateway-conf/gateway-headers.ts). This module restores
 -- the defaults for Ingresses, and removes headers that a client could spoof.
 
 local find = string.find
@@ -64,7 +64,7 @@ function _M.drop_aliases(reserved)
 end
 
 -- Replaces the client's ssl-client-* headers, in any spelling, with nginx's values. `identity` maps each header to the
--- nginx variable with its value, or to "" if the header is only removed (generate/routing/gateway-entries/client-identity.ts).
+-- nginx variable with its value, or to "" if the header is only removed (gateway-entries/client-identity.ts).
 function _M.set_identity(identity)
   for name in pairs(ngx.req.get_headers(0)) do
     if identity[(name:gsub("_", "-"))] then
