@@ -67,7 +67,9 @@ function compareLint(findings, { question, hops }) {
       .filter(({ object }) => cause.object && nameOf(object) === nameOf(cause.object))
       .map(({ rule }) => rule)
     if (cause.object?.kind === 'Ingress' && /does not exist|has no port/.test(what))
-      expect(rules, `${question.to}: ${what}`).toContain('ingress-backend-missing')
+      expect(rules, `${question.to}: ${what}`).toContain(
+        what.startsWith('Secret ') ? 'annotation-refused' : 'ingress-backend-missing',
+      )
     if (cause.field === 'spec.selector') expect(rules, `${question.to}: ${what}`).toContain('service-without-endpoints')
   }
 }

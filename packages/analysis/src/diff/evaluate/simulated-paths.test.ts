@@ -265,11 +265,12 @@ describe('protections', () => {
 })
 
 describe('details', () => {
-  /** What is set, but for the headers that every request gets. */
+  const moved = ['proxy-request-buffering', 'proxy-redirect', 'service-upstream', 'hsts']
+  /** What is set, but for `moved` and the headers that every request gets. */
   const detailsOf = (objects, request) =>
     Object.fromEntries(
       Object.entries(observe(objects, request).details).filter(
-        ([name, value]) => value && !/^request header (?!x-a$)/.test(name),
+        ([name, value]) => value && !moved.includes(name) && !/^request header (?!x-a$)/.test(name),
       ),
     )
   const plain = { protocol: 'HTTP/1.1' }
@@ -323,6 +324,14 @@ describe('details', () => {
     ],
   ])('of %s', (_, objects, request, details) => {
     expect(detailsOf(objects, request)).toEqual({ ...plain, ...details })
+  })
+
+  it.each([
+    ['an Ingress', site({}, secured), [undefined, 'off', 'false', undefined]],
+    ['a route', [edge({ listeners: [https] }), ruled()], ['off', 'off', 'false', 'off']],
+  ])('of %s include the settings that a move to routes compares', (_, objects, values) => {
+    const { details } = observe(objects, overTls)
+    expect(moved.map((name) => details[name])).toEqual(values)
   })
 
   it('include the headers that go to an authentication service', () => {
