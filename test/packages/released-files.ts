@@ -17,6 +17,7 @@ const untagged = [
   'b5726832', // 0.4.0
   'e573e0ea', // 0.5.0
   '9fbab0ca',
+  '96e21053', // 0.6.0
 ]
 /** Released after 0.5.0, without a version of its own. */
 const unversioned = '9fbab0ca'
