@@ -1,4 +1,4 @@
-# Every week, the latest release is built again with fresh packages, and pushed under new tags. See docs/releasing.md.
+# Every week, the latest release is built again with fresh packages, and pushed under new tags. See docs/development/releasing.md.
 name: rebuild
 
 on:

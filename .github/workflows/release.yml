@@ -1,5 +1,5 @@
 # A tag vX.Y.Z tests and builds a release. After an approval, the last job publishes exactly those packages and images, and the charts.
-# docs/releasing.md has the set-up.
+# docs/development/releasing.md has the set-up.
 name: release
 
 on:

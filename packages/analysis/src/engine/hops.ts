@@ -1,6 +1,6 @@
 // The main loop of `explain`, which simulates a connection through the cluster to show whether and why it works. A
 // *step* is a function that simulates one part of the path, such as DNS or kube-proxy. Each step returns a `StepPlan`:
-// the hops that it produced, and the steps to run next. See docs/adding-a-hop.md.
+// the hops that it produced, and the steps to run next. See docs/development/adding-a-hop.md.
 
 import { runDnsStep } from './dns/dns-hop.ts'
 import { runPublicNameStep } from './dns/public-name-step.ts'
