@@ -89,6 +89,8 @@ try {
     return runWorkers(queue, { concurrency: 2, signal }, reconcile)
   })
 } finally {
+  // Cancels pending retries, whose timers would keep the process alive.
+  await queue.shutDown()
   await factory.close()
   await cluster.close()
 }

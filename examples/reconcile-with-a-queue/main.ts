@@ -31,6 +31,7 @@ await runWorkers(queue, { concurrency: 2, maxRetries: 5, signal: stop.signal }, 
 console.log(log.sort().join('\n'))
 console.log(server.get('Namespace', 'edge')?.metadata?.labels?.['team'])
 
+await queue.shutDown()
 await namespaces.close()
 await cluster.close()
 await server.close()

@@ -15,8 +15,8 @@ import {
   lint,
 } from '@kubewire/analysis'
 import { dnsOf } from '@kubewire/dns-core/testing'
-import { createInformer } from '@kubewire/informer'
-import { EndpointSlices } from '@kubewire/informer/resources'
+import { createInformer, resourcePath } from '@kubewire/informer'
+import { ConfigMaps, EndpointSlices } from '@kubewire/informer/resources'
 import { checkPacket } from '@kubewire/iptables-gen/testing'
 import { ingressOf } from '@kubewire/nginx-gen/testing'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -66,6 +66,21 @@ for (const which of ['mini', 'real']) {
       await server.create(`# YAML\n${manifests}`)
     })
     afterAll(() => server?.close())
+
+    it('serves a GET and a POST with an empty name, and the client rejects a DELETE', async () => {
+      const send = (method, name, more) =>
+        server.cluster.request({ method, path: resourcePath(ConfigMaps, { namespace: 'default', name }), ...more })
+      const query = { labelSelector: 'test=empty-name' }
+      const names = async () => (await send('GET', '', { query })).items.map(({ metadata }) => metadata.name)
+      for (const name of ['a', 'b'])
+        await send('POST', '', { body: { metadata: { name, labels: { test: 'empty-name' } } } })
+      await expect(send('DELETE', '', { query })).rejects.toMatchObject({ code: 'INF_REQUEST' })
+      expect(await names()).toEqual(['a', 'b'])
+      await send('DELETE', 'a')
+      expect(await names()).toEqual(['b'])
+      await send('DELETE', undefined, { query })
+      expect(await names()).toEqual([])
+    })
 
     it('sends null lists and no kind, and the informer delivers one shape either way', async () => {
       const { items } = await get('/apis/discovery.k8s.io/v1/endpointslices?fieldSelector=metadata.name=idle-1')

@@ -1,5 +1,7 @@
 // The injectable clock that informers, watches, work queues and leader election use, so that tests can control time.
 
+import { onAbort } from './on-abort.ts'
+
 /** A source of time and delays. Use `systemClock`, or `fakeClock` from `@kubewire/informer/testing` in tests. */
 export interface Clock {
   /** Returns the time in milliseconds. Only differences between two values are meaningful. */
@@ -22,11 +24,11 @@ export const systemClock: Clock = {
       if (signal?.aborted) return resolve()
       const finish = (): void => {
         clearTimeout(timer)
-        signal?.removeEventListener('abort', finish)
+        stopListening()
         resolve()
       }
       const timer = setTimeout(finish, Math.min(Math.max(ms, 0), longestTimerMs))
-      signal?.addEventListener('abort', finish)
+      const stopListening = onAbort(signal, finish)
     }),
 }
 
@@ -38,7 +40,13 @@ export function wallClockMs(clock: Pick<Clock, 'nowMs'> = systemClock): number {
   return clock === systemClock ? Date.now() : clock.nowMs()
 }
 
+const initialSetImmediate = globalThis.setImmediate
+
 /** Resolves in a later turn of the event loop, to let other work run. */
 export function nextEventLoopTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
+  return new Promise((resolve) => {
+    setImmediate(resolve)
+    // A test has installed or removed fake timers since the import, so one of the two may never fire.
+    if (setImmediate !== initialSetImmediate) initialSetImmediate?.(resolve)
+  })
 }

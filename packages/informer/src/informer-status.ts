@@ -2,6 +2,7 @@
 
 import { BehaviorSubject } from 'rxjs'
 import { WatchError } from './api/watch-error.ts'
+import { onAbort } from './on-abort.ts'
 import type { WatchState } from './watch/watch-state.ts'
 
 /** The phase, progress and last error of an informer. */
@@ -72,12 +73,12 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
     if (signal?.aborted) return reject(notSyncedError(signal.reason, status.value))
     const abort = (): void => finish(() => reject(notSyncedError(signal?.reason, status.value)))
     const finish = (settle: () => void): void => {
-      signal?.removeEventListener('abort', abort)
+      stopListening()
       // This is deferred because `finish` can run during `subscribe`, before `subscription` is assigned.
       queueMicrotask(() => subscription.unsubscribe())
       settle()
     }
-    signal?.addEventListener('abort', abort)
+    const stopListening = onAbort(signal, abort)
     // If the informer is already closed, `complete` is called immediately.
     const subscription = status.subscribe({
       next: ({ hasSynced }) => {

@@ -9,6 +9,7 @@ import type { WatchError } from './api/watch-error.ts'
 import { systemClock } from './clock.ts'
 import { createErrorLog } from './error-log.ts'
 import { createStatusTracker, type InformerStatus, waitForSync } from './informer-status.ts'
+import { onAbort } from './on-abort.ts'
 import { flattenBatches, replayEvents, resyncEvents } from './store/event-batches.ts'
 import type { Indexers } from './store/index-table.ts'
 import { createLister, type Lister } from './store/lister.ts'
@@ -162,7 +163,8 @@ export function createOwnedInformer<T extends KubeObject, Index extends string>(
         void informer.close()
         return informer
       }
-      signal?.addEventListener('abort', () => void informer.close(), { once: true, signal: lifetime.signal })
+      const stopListening = onAbort(signal, () => void informer.close())
+      lifetime.signal.addEventListener('abort', stopListening)
       // Closing the cluster closes the informer. The registration is removed if the informer closes first.
       const unregister = source.onClose?.(informer.close)
       lifetime.signal.addEventListener('abort', () => unregister?.())

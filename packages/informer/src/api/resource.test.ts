@@ -1,7 +1,7 @@
 import type { KubeObject, Pod } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { Ingresses, Nodes, Pods, Services } from '../resources.ts'
-import { identityOf, projectObject, resourcePath, transformed } from './resource.ts'
+import { hasEmptyName, identityOf, projectObject, resourcePath, transformed } from './resource.ts'
 
 const raw: Pod = {
   metadata: { name: 'fig', namespace: 'orchard', uid: 'u1', resourceVersion: '7', labels: { app: 'fig' } },
@@ -21,7 +21,7 @@ describe('resourcePath', () => {
   ])('builds %s', (path, made) => expect(made).toBe(path))
 
   it.each([
-    { name: '' },
+    { name: '', subresource: 'status' },
     { name: '.' },
     { name: '..' },
     { name: '/' },
@@ -37,6 +37,7 @@ describe('resourcePath', () => {
 
   it.each([
     [{ namespace: '', name: undefined }, '/api/v1/services'],
+    [{ namespace: 'shop', name: '' }, '/api/v1/namespaces/shop/services/'],
     [{ namespace: 'shop', name: '...' }, '/api/v1/namespaces/shop/services/...'],
   ])('accepts %j', (address, path) => expect(resourcePath(Services, address)).toBe(path))
 })
@@ -92,3 +93,13 @@ it('identityOf keeps only the name, namespace, uid and resourceVersion', () => {
   expect(identityOf(raw)).toEqual({ metadata: { name: 'fig', namespace: 'orchard', uid: 'u1', resourceVersion: '7' } })
   expect(identityOf({})).toEqual({ metadata: {} })
 })
+
+it.each([
+  ['/api/v1/namespaces/', true],
+  ['/api/v1/namespaces/shop/pods/', true],
+  ['/apis/apps/v1/namespaces/shop/deployments/?dryRun=All', true],
+  ['/apis/networking.k8s.io/v1/ingressclasses/', true],
+  ['/api/v1/namespaces/shop/pods', false],
+  ['/api/v1/namespaces/shop/pods/web/', false],
+  ['/api/v1/namespaces/shop/services/web/proxy/items/', false],
+])('hasEmptyName(%s) is %s', (path, isEmpty) => expect(hasEmptyName(path)).toBe(isEmpty))

@@ -99,7 +99,10 @@ export function identityOf<T extends KubeObject>(raw: KubeObject): T {
 /** Selects a namespace, an object or a subresource for `resourcePath`. */
 export interface ResourceAddress {
   readonly namespace?: string
-  /** If it is omitted or `undefined`, the path is the collection's, where a DELETE deletes every object. */
+  /**
+   * If it is omitted or `undefined`, the path is the collection's, where a DELETE deletes every object. If it is empty,
+   * that path ends in a slash, on which `Cluster.request` rejects a DELETE. Other clients do not.
+   */
   readonly name?: string
   readonly subresource?: string
 }
@@ -108,14 +111,15 @@ export interface ResourceAddress {
  * Returns the escaped URL path of a collection, an object or a subresource, such as
  * `/api/v1/namespaces/shop/services/web`.
  *
- * @throws Error if the name is empty, or if the name, namespace or subresource is `.` or `..`
+ * @throws Error if the name, namespace or subresource is `.`, `..` or `/`, or if a subresource has an empty name
  */
 export function resourcePath(
   resource: Pick<Resource<KubeObject>, 'group' | 'version' | 'plural' | 'isNamespaced'>,
   address: ResourceAddress = {},
 ): string {
   const { group, version, plural, isNamespaced } = resource
-  if (address.name !== undefined) checkPathSegment('name', address.name)
+  const isCollection = address.name === undefined || (address.name === '' && !address.subresource)
+  if (!isCollection) checkPathSegment('name', address.name)
   if (address.subresource) checkPathSegment('subresource', address.subresource)
   if (isNamespaced && address.namespace) {
     checkPathSegment('namespace', address.namespace)
@@ -126,6 +130,11 @@ export function resourcePath(
   const namespacePath = isNamespaced && address.namespace ? ['namespaces', address.namespace] : []
   const rest = [plural, address.name, address.subresource].filter((part) => part !== undefined)
   return `/${[...root, ...namespacePath, ...rest].map(encodeURIComponent).join('/')}`
+}
+
+/** Reports whether a path is that of a collection followed by a slash, as {@link resourcePath} builds for an empty name. */
+export function hasEmptyName(path: string): boolean {
+  return /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/[^/]+)?\/[^/?]+\/+(?:\?|$)/.test(path)
 }
 
 // Rejects a value that would leave the path of a parent, such as the collection. The API server decodes `%2F` before it

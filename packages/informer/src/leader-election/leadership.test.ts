@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest'
+import { firstValueFrom } from 'rxjs'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Cluster, ClusterRequest } from '../api/source.ts'
 import { errorOfStatus, WatchError } from '../api/watch-error.ts'
 import { type FakeClock, fakeClock, settle } from '../testing/fake-clock.ts'
@@ -301,11 +302,19 @@ describe('a shutdown during a renewal', () => {
 describe('the arguments of an election', () => {
   const lease = { name: 'l', namespace: 'n', identity: 'one', signal: new AbortController().signal }
 
-  it.each([{ identity: undefined }, { identity: '' }])('rejects %o', async (option) => {
-    const { cluster } = leaseServer()
-    const [name] = Object.keys(option)
-    expect(() => watchLeadership(cluster, { ...lease, ...option })).toThrow(name)
-    await expect(runAsLeader(cluster, { ...lease, ...option }, async () => {})).rejects.toThrow(name)
+  it.each([undefined, ''])('elects one of two candidates with the identity %j, and warns', async (identity) => {
+    const warn = vi.spyOn(console, 'warn').mockReturnValue()
+    onTestFinished(() => warn.mockRestore())
+    const { server, cluster } = leaseServer()
+    const options = { ...lease, identity, clock: fakeClock(), random: () => 0, releaseOnAbort: false }
+    const first = await firstValueFrom(watchLeadership(cluster, options))
+    const second = await firstValueFrom(watchLeadership(cluster, options))
+    const leader = server.lease.spec.holderIdentity
+    expect([first, second]).toEqual([
+      { isLeader: true, leader },
+      { isLeader: false, leader },
+    ])
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(leader)], [expect.not.stringContaining(leader)]])
   })
 
   it.each([{ name: '' }, { namespace: undefined }])('reports %o, and writes nothing', async (option) => {

@@ -10,6 +10,7 @@ import type { Cluster } from '../api/source.ts'
 import type { WatchError } from '../api/watch-error.ts'
 import { type Clock, systemClock, wallClockMs } from '../clock.ts'
 import { createErrorLog } from '../error-log.ts'
+import { onAbort } from '../on-abort.ts'
 import { holdsLease, initialLeaseState, type LeaseState, leaseHolder } from './lease-machine.ts'
 import { type ElectionSettings, msUntilRenewDeadline, releaseLease, tryAcquireOrRenew } from './lease-requests.ts'
 
@@ -22,7 +23,7 @@ export interface LeaseOptions {
   readonly name: string
   /** The namespace of the Lease. */
   readonly namespace: string
-  /** A name that is unique among the candidates, such as the Pod name, or the host name with a random suffix. */
+  /** A name that is unique among the candidates, such as the Pod name. An empty one becomes a UUID, with a warning. */
   readonly identity: string
   /** Other candidates may take the Lease after seeing no renewal for this long. Defaults to 15. */
   readonly leaseDurationSeconds?: number
@@ -68,7 +69,7 @@ const clusterClosed = Symbol('the cluster was closed')
  * over. By default, unsubscribing releases the Lease. Closing the cluster ends the election without releasing it. Most
  * programs need `runAsLeader` instead.
  *
- * @throws Error if `identity` is empty, or the durations contradict each other
+ * @throws Error if the durations contradict each other
  */
 export function watchLeadership(cluster: Cluster, options: LeaseOptions): Observable<Leadership> {
   const election = resolveElectionSettings(options)
@@ -108,7 +109,7 @@ export async function runAsLeader(
   const lifetime = new AbortController()
   const stop = (): void => lifetime.abort()
   if (lease.signal.aborted) stop()
-  lease.signal.addEventListener('abort', stop)
+  const stopListening = onAbort(lease.signal, stop)
   const unregister = cluster.onClose?.(() => lifetime.abort(clusterClosed))
   // `async` turns a synchronous exception into a rejection, after which the Lease is released.
   const terms = createTermRunner(async (signal) => lead(signal), stop)
@@ -117,7 +118,7 @@ export async function runAsLeader(
   try {
     await runElection(cluster, election, lifetime.signal, terms.onLeadershipChange, terms.end)
   } finally {
-    lease.signal.removeEventListener('abort', stop)
+    stopListening()
     unregister?.()
   }
   terms.throwIfFailed()
@@ -174,16 +175,14 @@ function createTermRunner(lead: (signal: AbortSignal) => Promise<void>, stopElec
 
 function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
   const { leaseDurationSeconds = 15, renewDeadlineSeconds = 10, retryPeriodSeconds = 2 } = options
-  const { name, namespace, identity, clock = systemClock, random = Math.random } = options
-  // A Lease without a holder identity counts as released, so every candidate could take it.
-  if (!identity) throw new Error(`expected a unique identity, such as the Pod name, got ${JSON.stringify(identity)}`)
+  const { name, namespace, clock = systemClock, random = Math.random } = options
   const isValid =
     leaseDurationSeconds > renewDeadlineSeconds && renewDeadlineSeconds > jitterFactor * retryPeriodSeconds
   if (!isValid) {
     throw new Error('expected leaseDurationSeconds > renewDeadlineSeconds > 1.2 × retryPeriodSeconds')
   }
   return {
-    candidate: { name, namespace, identity, leaseDurationSeconds },
+    candidate: { name, namespace, identity: options.identity || generateIdentity(options), leaseDurationSeconds },
     renewDeadlineMs: renewDeadlineSeconds * 1000,
     retryPeriodMs: retryPeriodSeconds * 1000,
     releaseOnAbort: options.releaseOnAbort !== false,
@@ -192,6 +191,14 @@ function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
     wallMs: options.wallMs ?? (() => wallClockMs(clock)),
     onError: options.onError ?? createErrorLog(`election for Lease ${namespace}/${name}`, clock),
   }
+}
+
+// A Lease without a holder identity counts as released, so every candidate could take it. The option `random` is of no
+// use here, because candidates may share its seed.
+function generateIdentity({ name, namespace }: LeaseOptions): string {
+  const identity = crypto.randomUUID()
+  console.warn(`election for Lease ${namespace}/${name}: no identity was given, using ${identity}`)
+  return identity
 }
 
 /**

@@ -1,9 +1,13 @@
+import { getEventListeners } from 'node:events'
 import { afterEach, expect, it, vi } from 'vitest'
 import { systemClock } from '../clock.ts'
 import { runWorkers } from './run-workers.ts'
 import { createWorkQueue } from './work-queue.ts'
 
-afterEach(() => vi.restoreAllMocks())
+afterEach(() => {
+  vi.restoreAllMocks()
+  vi.useRealTimers()
+})
 
 /** Throws each error in turn for every key, and returns what was logged. */
 async function logOf(errors, { keys = ['web'], msPerAttempt = 0, ...options } = {}) {
@@ -57,4 +61,34 @@ it('passes every failure to onError, and logs none', async () => {
   const onError = vi.fn()
   expect(await logOf(forbidden, { onError })).toEqual([])
   expect(onError).toHaveBeenCalledTimes(4)
+})
+
+it.each([2, 100])('finishes %i reconciles of one key under fake timers', async (count) => {
+  vi.useFakeTimers()
+  const queue = createWorkQueue()
+  let calls = 0
+  queue.add('web')
+  await runWorkers(queue, {}, async (key) => (++calls < count ? queue.add(key) : queue.shutDown()))
+  expect(calls).toBe(count)
+})
+
+it('requeues a key each time that fake timers advance', async () => {
+  vi.useFakeTimers()
+  const queue = createWorkQueue()
+  const reconcile = vi.fn(async () => ({ requeueAfterMs: 1000 }))
+  queue.add('web')
+  const workers = runWorkers(queue, {}, reconcile)
+  await vi.advanceTimersByTimeAsync(50_000)
+  expect(reconcile).toHaveBeenCalledTimes(51)
+  await queue.shutDown()
+  await workers
+})
+
+it('stops 20 workers with one listener on their signal, and removes it', async () => {
+  const stop = new AbortController()
+  const workers = runWorkers(createWorkQueue(), { concurrency: 20, signal: stop.signal }, async () => {})
+  expect(getEventListeners(stop.signal, 'abort')).toHaveLength(1)
+  stop.abort()
+  await workers
+  expect(getEventListeners(stop.signal, 'abort')).toEqual([])
 })

@@ -24,10 +24,13 @@ export interface RunWorkersOptions {
   readonly onError?: (error: unknown, key: unknown, isGivenUp: boolean) => void
 }
 
+/** Above zero, so that a test with fake timers sees a few retries without a real turn of the event loop. */
+const maxRepeatsPerTurn = 4
+
 /**
  * Calls `reconcile` for each key in the queue until the signal aborts, or the queue is shut down and empty. Resolves
  * when the last call has returned. If `reconcile` rejects, the key is retried after the delay of the queue's rate
- * limiter.
+ * limiter. A pending retry keeps the process alive until `queue.shutDown()`.
  */
 export async function runWorkers<K>(
   queue: WorkQueue<K>,
@@ -36,7 +39,7 @@ export async function runWorkers<K>(
 ): Promise<void> {
   const { concurrency, maxRetries = Number.POSITIVE_INFINITY, onError = createReconcileLog() } = options
   const { signal = new AbortController().signal } = options
-  const isRepeatInThisTurn = createRepeatDetector<K>()
+  const countRepeatsInThisTurn = createRepeatCounter<K>()
   const work = async (): Promise<void> => {
     for (let key = await queue.take(signal); key !== undefined; key = await queue.take(signal)) {
       try {
@@ -55,19 +58,24 @@ export async function runWorkers<K>(
         queue.done(key)
       }
       // A key that keeps coming back without a delay or I/O would starve timers, watches and Lease renewals.
-      if (isRepeatInThisTurn(key)) await nextEventLoopTurn()
+      if (countRepeatsInThisTurn(key) > maxRepeatsPerTurn) await nextEventLoopTurn()
     }
   }
   await Promise.all(Array.from({ length: Math.max(1, concurrency || 1) }, work))
 }
 
-/** Returns a function that reports whether it has already seen a key in this turn of the event loop. */
-function createRepeatDetector<K>(): (key: K) => boolean {
+/** Returns a function that records a key, and returns how often any key has recurred in this turn of the event loop. */
+function createRepeatCounter<K>(): (key: K) => number {
   const seen = new Set<K>()
+  let repeats = 0
+  const reset = (): void => {
+    seen.clear()
+    repeats = 0
+  }
   return (key) => {
-    if (seen.has(key)) return true
-    if (seen.size === 0) void nextEventLoopTurn().then(() => seen.clear())
+    if (seen.size === 0) void nextEventLoopTurn().then(reset)
+    if (seen.has(key)) repeats += 1
     seen.add(key)
-    return false
+    return repeats
   }
 }

@@ -2,6 +2,7 @@
 // adds. `runWorkers` consumes it.
 
 import { type Clock, systemClock } from '../clock.ts'
+import { onAbort } from '../on-abort.ts'
 import { type RateLimiter, rateLimiters } from './rate-limiters.ts'
 
 /** A queue of keys to reconcile, as in client-go. It drops duplicates and never hands one key to two workers. */
@@ -125,7 +126,7 @@ class KeyedQueue<K> implements WorkQueue<K> {
     return new Promise((resolve) => {
       if (signal?.aborted) return resolve(undefined)
       const taker = (item: K | undefined): void => {
-        signal?.removeEventListener('abort', abort)
+        stopListening()
         resolve(item)
       }
       const abort = (): void => {
@@ -133,7 +134,7 @@ class KeyedQueue<K> implements WorkQueue<K> {
         if (index >= 0) this.#takers.splice(index, 1)
         taker(undefined)
       }
-      signal?.addEventListener('abort', abort)
+      const stopListening = onAbort(signal, abort)
       this.#takers.push(taker)
       this.#dispatch()
     })

@@ -2,11 +2,12 @@
 // `connectKubeconfig` obtain the credentials and then call `createHttpCluster`.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import type { Resource } from '../../api/resource.ts'
+import { hasEmptyName, type Resource } from '../../api/resource.ts'
 import type { Cluster, ClusterRequest, ResourceSource, Scope } from '../../api/source.ts'
 import { isUnthrottled } from '../../api/unthrottled.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { systemClock } from '../../clock.ts'
+import { onAbort } from '../../on-abort.ts'
 import { createHttpClient, type HttpClient, type HttpClientOptions } from './http-client.ts'
 import { createHttpSource } from './http-source.ts'
 import type { ApiServerAuth } from './login.ts'
@@ -50,10 +51,15 @@ export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOption
 async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Promise<T> {
   const { method, path, query = {}, body, contentType = 'application/json', signal } = request
   const { timeoutMs = requestTimeoutMs } = request
+  // The API server ignores the slash.
+  if (/^delete$/i.test(method) && hasEmptyName(path)) {
+    const message = `DELETE ${path}: the name is empty; to delete the whole collection, omit the final slash`
+    throw new WatchError({ code: 'INF_REQUEST', step: 'request', message })
+  }
   const cancellation = new AbortController()
   const abort = (): void => cancellation.abort()
   if (signal?.aborted) abort()
-  signal?.addEventListener('abort', abort)
+  const stopListening = onAbort(signal, abort)
   const timer = setTimeout(abort, timeoutMs)
   try {
     const response = await client.send({
@@ -76,6 +82,6 @@ async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Prom
     throw thrown
   } finally {
     clearTimeout(timer)
-    signal?.removeEventListener('abort', abort)
+    stopListening()
   }
 }
