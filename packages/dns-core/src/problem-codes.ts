@@ -17,6 +17,7 @@ export const dnsProblemCodes = {
   DNS_NEEDS_OPTION:
     'The Corefile names a file or a variable that the options `files` and `env` do not have, or an option is misspelt.',
   DNS_NEEDS_NETWORK: '`createResolver` has no network, so it does not forward, and serves one listener.',
+  DNS_NEEDS_CLOCK: '`createResolver` has no clock, so `cache` keeps the answers of a custom plugin beyond their TTL.',
 } as const
 
 /** The codes that can appear in a resolver's `problems`. */

@@ -296,3 +296,12 @@ it('suggests the option files when forward lacks /etc/resolv.conf', () => {
   const { problems } = createResolver([], { corefile: '. {\nforward . /etc/resolv.conf\n}' })
   expect(problems[0].message).toContain('pass /etc/resolv.conf in the option files')
 })
+
+it.each([
+  ['behind cache', 'forward', '. {\n cache\n lookup\n}', ['DNS_NEEDS_CLOCK']],
+  ['before cache', 'cache', '. {\n cache\n lookup\n kubernetes cluster.local\n}', []],
+  ['in a block without cache', 'forward', '. {\n lookup\n}\ncluster.local {\n cache\n kubernetes\n}', []],
+])('reports whether the answers of a custom plugin %s go stale', (_place, before, corefile, codes) => {
+  const lookup = definePlugin({ name: 'lookup', before, create: () => ({ handle: () => undefined }) })
+  expect(createResolver([], { corefile, plugins: [lookup] }).problems.map(({ code }) => code)).toEqual(codes)
+})

@@ -38,7 +38,7 @@ export interface OfflineServer {
   answer(query: Query): Promise<readonly Reply[]>
   /** Warnings about files and variables that the Corefile names but the caller did not pass. */
   readonly missing: readonly Problem[]
-  /** Warnings about what does not work offline: forwarding, other listeners, and plugins that could not start. */
+  /** Warnings about what does not work offline: forwarding, other listeners, expiry, and plugins that could not start. */
   readonly unserved: readonly Problem[]
   close(): void
 }
@@ -98,7 +98,7 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
     fail('expected a Corefile with a server block for plain DNS')
   return {
     missing: missingInputWarnings(missingPaths, unsetVariables),
-    unserved: [...startWarnings, ...networkWarnings(server, listener)],
+    unserved: [...startWarnings, ...networkWarnings(server, listener), ...cacheWarnings(listener, plugins)],
     async answer(query) {
       const result = await listener.answer(query)
       if (result.kind === 'none') return []
@@ -151,6 +151,20 @@ function networkWarnings({ listeners }: DnsServer, listener: Listener): readonly
       warning('DNS_NEEDS_NETWORK', 'plugin', 'forward', 'nothing is sent to a network', 'its names get SERVFAIL'),
     )
   return problems
+}
+
+/** Warns about each custom plugin behind `cache`. The answers of built-in plugins never change offline. */
+function cacheWarnings({ blocks }: Listener, customPlugins: OfflineOptions['plugins']): readonly Problem[] {
+  const cachedNames = blocks.flatMap(({ plugins }) => {
+    const names = plugins.map(({ name }) => name)
+    return names.includes('cache') ? names.slice(names.indexOf('cache') + 1) : []
+  })
+  const message = 'it runs behind cache, which has no clock here; remove cache if its answers can change'
+  return (customPlugins ?? [])
+    .filter(({ name }) => cachedNames.includes(name))
+    .map(({ name }) =>
+      warning('DNS_NEEDS_CLOCK', 'plugin', name, message, 'its cached answers and errors never expire'),
+    )
 }
 
 /** Returns a warning about the thing with this `kind` and `name`. `fallback` states the consequence. */
