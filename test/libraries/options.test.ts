@@ -3,6 +3,7 @@
 import { createResolver } from '@kubewire/dns-core'
 import { generateRules, proxyOptions } from '@kubewire/iptables-gen'
 import { snapshotOf } from '@kubewire/kube-model'
+import { ingress } from '@kubewire/kube-model/testing'
 import { generateNginx, renderConfig, translateIngresses } from '@kubewire/nginx-gen'
 import { loadCluster } from '@kubewire/testing'
 import { describe, expect, it } from 'vitest'
@@ -68,4 +69,26 @@ it.each([
   expect(call([], { [name]: 'a', colour: 'red' }).problems).toMatchObject([
     { severity: 'warning', object: { kind: 'Option', name }, message: `unknown option, did you mean ${meant}?` },
   ])
+})
+
+it('generateNginx advises its own option for a redirect with a variable, and that option works', () => {
+  const site = ingress('shop/old', {
+    ingressClassName: 'nginx',
+    rules: [
+      {
+        host: 'old.test',
+        http: {
+          paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }],
+        },
+      },
+    ],
+  })
+  const annotations = { 'nginx.ingress.kubernetes.io/permanent-redirect': 'https://new.test$request_uri' }
+  const input = [...others, { ...site, metadata: { ...site.metadata, annotations } }]
+  expect(
+    generateNginx(input)
+      .problems.map(({ message }) => message)
+      .join(),
+  ).toContain('validatesAnnotations: false')
+  expect(generateNginx(input, { validatesAnnotations: false }).files.at(-1).content).toContain('https://new.test')
 })

@@ -35,6 +35,7 @@ import { correctCertificateFallback, unsupportedFeatureWarnings } from './unserv
  * - `defaultCertificate`: the TLS Secret for hosts without a certificate. By default, their handshake is rejected.
  * - `defaultBackendService`: the Service for requests that match no rule. By default, they get 404.
  * - `annotationsPrefix`: the prefix of annotation names. Default: `nginx.ingress.kubernetes.io`.
+ * - `validatesAnnotations`: whether to restrict the characters in annotation values. Default: true.
  * - `allowedLocalPorts`: the ports on loopback and link-local addresses that backends may use, such as `['3000']`.
  *   Default: none.
  * - `nginxVersion`: the version of the nginx that will read the files, such as `1.26.3`. Default: 1.22.
@@ -56,6 +57,7 @@ export interface GenerateNginxOptions
       | 'defaultCertificate'
       | 'defaultBackendService'
       | 'annotationsPrefix'
+      | 'validatesAnnotations'
       | 'allowedLocalPorts'
       | 'nginxVersion'
       | 'keyMatches'
@@ -138,7 +140,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   const problems = addWarningsAndPositions(parsed, [
     ...mergeInputProblems(parsed, input),
     ...optionProblems(options),
-    ...translation.problems.map((problem) => correctCertificateFallback(problem, model)),
+    ...translation.problems.map((problem) => withOptionName(correctCertificateFallback(problem, model))),
     ...warnings,
     ...unsupportedFeatureWarnings(parsed.objects, translation, resolvers),
   ])
@@ -172,6 +174,14 @@ function renderFiles(
     ...(model.tls.defaultCertificate === undefined ? [] : [{ ...certificate, content: String(certificate.content) }]),
     { name: 'nginx.conf', content: printConfig(tree), isSecret: true },
   ]
+}
+
+/** Names the option where a message advises the controller's flag. */
+function withOptionName(problem: Problem): Problem {
+  const message = problem.message
+    .replace('--enable-annotation-validation=false', 'validatesAnnotations: false')
+    .replace('--allow-local-ports', 'allowedLocalPorts')
+  return { ...problem, message }
 }
 
 function isPortNumber(value: unknown): boolean {
