@@ -8,8 +8,7 @@ export const kitProblemCodes = {
   KIT_COMMAND_TIMEOUT: 'A child process timed out and was killed.',
   KIT_COMMAND_OUTPUT: 'A child process exceeded its output limit and was killed.',
   KIT_COMMAND_ABORTED: 'A child process was killed because the operation was cancelled.',
-  KIT_CLUSTER_CONFIG:
-    'The kubeconfig cannot be read, or references a context, cluster or user that it does not define.',
-  KIT_CLUSTER_REQUEST: 'The API server rejected a request or could not be reached.',
+  KIT_CLUSTER_CONFIG: 'Not raised. An invalid kubeconfig gives `INF_CONNECT`.',
+  KIT_CLUSTER_REQUEST: 'Not raised. A failed request gives one of the `INF_` codes.',
   KIT_MANIFEST_DUPLICATE: 'Two files in a manifest directory define the same object. The first is used.',
 } as const
