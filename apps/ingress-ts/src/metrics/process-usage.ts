@@ -1,5 +1,5 @@
 // Reads the CPU, memory and I/O usage of nginx's processes from /proc, for nginx-metrics.ts.
-// Source: proc(5), stat and io.
+// Source: proc(5), stat, status and io.
 
 import { readdirSync } from 'node:fs'
 import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
@@ -16,8 +16,6 @@ interface ProcessUsage {
 
 /** The unit of the times in /proc/PID/stat (USER_HZ). */
 const ticksPerSecond = 100
-/** The assumed page size. /proc/PID/stat gives resident memory in pages. */
-const pageBytes = 4096
 
 /** Sums the resource usage of the master processes with these PIDs and of their children. */
 export function readProcessUsage(masters: readonly number[]): ProcessUsage {
@@ -29,7 +27,7 @@ export function readProcessUsage(masters: readonly number[]): ProcessUsage {
     cpuSeconds: sum((item) => item.cpuTicks) / ticksPerSecond,
     readBytes: sum((item) => item.readBytes),
     writeBytes: sum((item) => item.writeBytes),
-    residentBytes: sum((item) => item.residentPages) * pageBytes,
+    residentBytes: sum((item) => item.residentBytes),
     virtualBytes: sum((item) => item.virtualBytes),
     oldestStartSeconds:
       stats.length === 0 ? 0 : bootSeconds + Math.min(...stats.map((item) => item.startTicks)) / ticksPerSecond,
@@ -41,7 +39,7 @@ interface ProcessStat {
   readonly cpuTicks: number
   readonly startTicks: number
   readonly virtualBytes: number
-  readonly residentPages: number
+  readonly residentBytes: number
   readonly readBytes: number
   readonly writeBytes: number
 }
@@ -69,7 +67,8 @@ function readProcessStat(pid: string): ProcessStat | undefined {
     cpuTicks: field(14) + field(15),
     startTicks: field(22),
     virtualBytes: field(23),
-    residentPages: field(24),
+    // The stat file counts pages, whose size depends on the kernel.
+    residentBytes: Number(/^VmRSS:\s+(\d+) kB/m.exec(readTextOrEmpty(`/proc/${pid}/status`))?.[1] ?? 0) * 1024,
     readBytes: Number(/^rchar: (\d+)/m.exec(io)?.[1] ?? 0),
     writeBytes: Number(/^wchar: (\d+)/m.exec(io)?.[1] ?? 0),
   }
