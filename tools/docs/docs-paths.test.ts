@@ -8,12 +8,7 @@ import { sourceFiles } from '../check/source-files.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const pages = [
-  ...readdirSync(join(root, 'docs'))
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/${name}`),
-  ...readdirSync(join(root, 'docs/compat'))
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/compat/${name}`),
+  ...sourceFiles(root).filter((path) => /^docs\/(?:compat\/|development\/)?[^/]+\.md$/.test(path)),
   'CONTRIBUTING.md',
   'SECURITY.md',
   'README.md',
