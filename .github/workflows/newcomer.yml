@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [ubuntu-latest, macos-latest]
+        system: [ubuntu-24.04, ubuntu-26.04, macos-15]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     defaults:

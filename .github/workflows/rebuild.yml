@@ -21,7 +21,7 @@ env:
 
 jobs:
   latest:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 5
     outputs:
       tag: ${{ steps.release.outputs.tag }}
@@ -41,7 +41,7 @@ jobs:
 
   publish:
     needs: [latest, images]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
       contents: read

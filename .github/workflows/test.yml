@@ -12,7 +12,7 @@ permissions:
 
 jobs:
   upstream-programs:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 40
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
@@ -39,7 +39,7 @@ jobs:
 
   shard:
     needs: upstream-programs
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 40
     container:
       image: node:20-bookworm
@@ -62,7 +62,7 @@ jobs:
         run: npm run soak -- --minutes 3
 
   quick:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     container:
       image: node:${{ matrix.node }}-bookworm

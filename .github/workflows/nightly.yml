@@ -1,5 +1,5 @@
-# Every night, the property tests on a new seed. The log starts and ends with the command that repeats the run.
-name: properties
+# The checks that take too long for a push. Those with random input take a new seed each night.
+name: nightly
 
 on:
   schedule:
@@ -11,7 +11,7 @@ permissions:
 
 jobs:
   properties:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
@@ -21,9 +21,9 @@ jobs:
       # Each row of a table is a property, and the longest file has about 140.
       - run: node tools/properties.mjs --seconds 45
 
-  patience:
-    runs-on: ubuntu-latest
-    timeout-minutes: 40
+  upstream:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
@@ -31,14 +31,19 @@ jobs:
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/originals.mjs
-      - run: sudo env "PATH=$PATH" node tools/setup/system-packages.mjs nftables iproute2 conntrack
+      - run: sudo env "PATH=$PATH" node tools/setup/system-packages.mjs iptables nftables iproute2 conntrack nfacct
       # Fails if kube-proxy gets its first rules from a slow or distant API server much sooner than kube-proxy-ts.
       - run: sudo env "PATH=$PATH" npm run patience
       # The libraries against kube-apiserver, which this job has built.
       - run: sudo env "PATH=$PATH" KUBEWIRE_SEED="$RANDOM$RANDOM" KUBEWIRE_FUZZ_SECONDS=150 npx vitest run --project kernel as-a-cluster
+      # Fail if random input gives another result than with CoreDNS or kube-proxy.
+      - if: ${{ !cancelled() }}
+        run: sudo env "PATH=$PATH" npm run differential -- dns --minutes 5
+      - if: ${{ !cancelled() }}
+        run: sudo env "PATH=$PATH" npm run differential -- proxy --minutes 5
 
   sessions:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     container:
       image: node:24-bookworm
@@ -51,7 +56,7 @@ jobs:
       - run: KUBEWIRE_SEED="$GITHUB_RUN_NUMBER" KUBEWIRE_FUZZ_SECONDS=300 npm test -- test/ingress/session-referee.kernel.ts
 
   assertions:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
       image: node:24-bookworm
@@ -64,7 +69,7 @@ jobs:
         env: { KUBEWIRE_SEEDS: 500, KUBEWIRE_QUESTIONS: 4000 }
 
   heap:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
@@ -76,7 +81,7 @@ jobs:
       - run: npm run bench:heap
 
   against:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
