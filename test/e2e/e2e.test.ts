@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { kindClusterName } from './cluster/kind-cluster.ts'
 import { guideSections } from './guide.ts'
-import { verdict } from './upstream/run-upstream.ts'
+import { hasEnoughPasses, verdict } from './upstream/run-upstream.ts'
 
 describe.each(['coredns', 'kube-proxy', 'ingress-nginx'] as const)('the guide for %s', (guide) => {
   const sections = guideSections(guide)
@@ -60,3 +60,11 @@ it.each([
     expect(verdict(ours, theirs)).toBe(expected)
   },
 )
+
+it.each([
+  [0, 'failed', false],
+  [79, 'skipped', false],
+  [80, 'skipped', true],
+])('%i of 100 upstream specs passed, and the others %s: enough is %s', (passed, others, isEnough) => {
+  expect(hasEnoughPasses(Array(100).fill(others).fill('passed', 0, passed))).toBe(isEnough)
+})

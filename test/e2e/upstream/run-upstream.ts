@@ -12,6 +12,8 @@ import { fitsCluster, groupOf, isSlow, mustRunAlone, whyExcluded } from './selec
 import { listSpecs, runSpec } from './specs.ts'
 
 const concurrentSpecs = 10
+/** Up to four of 113 specs skip themselves on the built-in cluster. More may on other clusters. */
+const minPassedPercent = 80
 
 /** `focus` is matched against `IMAGES MODE SPEC`, for example `kubewire nftables [sig-network] Services should …`. */
 export async function* runUpstream(shell: Workstation, focus: RegExp): AsyncGenerator<Outcome> {
@@ -33,14 +35,18 @@ export async function* runUpstream(shell: Workstation, focus: RegExp): AsyncGene
   let count = 0
   for (const mode of ['iptables', 'nftables'] as const) {
     const originals = await runFocused({ images: 'originals', mode })
-    count += originals.size
     for (const isFlat of mode === 'nftables' ? [false, true] : [false]) {
       const kubewire = await runFocused({ images: 'kubewire', mode, isFlat })
       for (const [spec, outcome] of kubewire) yield verdict(outcome, originals.get(spec))
       count += kubewire.size
+      if (hasEnoughPasses([...kubewire.values()])) continue
+      say(
+        `failed ${labelOf({ images: 'kubewire', mode, isFlat })}: fewer than ${minPassedPercent}% of the specs passed`,
+      )
+      yield 'failed'
     }
   }
-  if (count === 0) throw new Error(`No spec matches --focus ${focus.source}`)
+  if (count === 0) throw new Error(`No spec of kubewire matches --focus ${focus.source}`)
 }
 
 function labelOf({ images, mode, isFlat }: Addons): string {
@@ -52,6 +58,11 @@ export function verdict(kubewire: Outcome, originals: Outcome | undefined): Outc
   if (kubewire === 'passed') return 'passed'
   if (originals === 'passed') return 'failed'
   return originals === 'failed' ? 'skipped' : kubewire
+}
+
+/** If the cluster is broken, specs fail with the upstream programs too, and {@link verdict} skips them all. */
+export function hasEnoughPasses(outcomes: readonly Outcome[]): boolean {
+  return 100 * outcomes.filter((outcome) => outcome === 'passed').length >= minPassedPercent * outcomes.length
 }
 
 async function runWith(
