@@ -12,8 +12,8 @@ import { createNetns } from '../test/harness/netns.ts'
 import { changeSlice, fillCluster } from './api/objects.ts'
 import { createProxyNode, type ProxyNode } from './api/proxy-node.ts'
 import { imageCommand } from './image-command.ts'
+import { median } from './median.ts'
 import { cpuMs, residentMiB } from './process-usage.ts'
-import { median } from './proxy/median.ts'
 
 const services = 300
 const rounds = 5

@@ -2,6 +2,7 @@
 // tarballs of this version and of 0.4.0. The runs alternate. Exit 1 if a ratio is above its target.
 
 import { execFileSync } from 'node:child_process'
+import { median } from './median.ts'
 
 const targets = { testing: 0.4, 'dns-core': 0.6, 'iptables-gen': 0.6, 'nginx-gen': 0.6 }
 const runs = 7
@@ -18,10 +19,10 @@ function importMs(library: string, cwd: string): number {
 
 for (const [library, target] of Object.entries(targets)) {
   const samples = Array.from({ length: runs }, () => projects.map((cwd) => importMs(library, cwd)))
-  const median = (at: number): number => samples.map((pair) => pair[at] ?? 0).sort((a, b) => a - b)[runs >> 1] ?? 0
-  const ratio = median(0) / median(1)
+  const medianOf = (at: number): number => median(samples.map((pair) => pair[at] ?? 0))
+  const ratio = medianOf(0) / medianOf(1)
   console.log(
-    `${library}: ${median(0).toFixed(0)} ms, baseline ${median(1).toFixed(0)} ms, ratio ${ratio.toFixed(2)} (target ${target})`,
+    `${library}: ${medianOf(0).toFixed(0)} ms, baseline ${medianOf(1).toFixed(0)} ms, ratio ${ratio.toFixed(2)} (target ${target})`,
   )
   if (ratio > target) process.exitCode = 1
 }

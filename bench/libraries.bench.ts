@@ -4,6 +4,7 @@
 
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { median } from './median.ts'
 
 type Call = (objects: readonly object[], options?: object) => object
 
@@ -96,11 +97,10 @@ for (const [library, name, target] of rows) {
       previous = call(large.with(1, slice(1, 11 + round)), { previous })
     }),
   }))
-  const median = (key: keyof (typeof rounds)[number]): number =>
-    rounds.map((one) => one[key]).sort((a, b) => a - b)[4] ?? 0
-  console.log(`${name}: whole ${median('whole').toFixed(0)} ms, one change ${median('change').toFixed(0)} ms`)
-  console.log(`  one change / whole       ${judged(median('change') / median('whole'), target)}`)
-  console.log(`  10,000 / 1,000 objects   ${judged(median('whole') / median('small'), 12)}`)
-  if (other) console.log(`  whole / other checkout   ${judged(median('whole') / median('other'), 1.2)}`)
+  const medianOf = (key: keyof (typeof rounds)[number]): number => median(rounds.map((one) => one[key]))
+  console.log(`${name}: whole ${medianOf('whole').toFixed(0)} ms, one change ${medianOf('change').toFixed(0)} ms`)
+  console.log(`  one change / whole       ${judged(medianOf('change') / medianOf('whole'), target)}`)
+  console.log(`  10,000 / 1,000 objects   ${judged(medianOf('whole') / medianOf('small'), 12)}`)
+  if (other) console.log(`  whole / other checkout   ${judged(medianOf('whole') / medianOf('other'), 1.2)}`)
   console.log(`  MiB after a long chain   ${judged(chainGrowthMiB(call), 1)}`)
 }

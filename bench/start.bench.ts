@@ -13,8 +13,8 @@ import { createNetns } from '../test/harness/netns.ts'
 import { prepareNode, waitUntilServing } from './large/measure.ts'
 import { clusterOf, lastObjectsOf } from './large/objects.ts'
 import { type LargeSubject, subjects } from './large/subjects.ts'
+import { median } from './median.ts'
 import { cpuMs, pssMiB } from './process-usage.ts'
-import { median } from './proxy/median.ts'
 
 interface Contender {
   readonly subject: LargeSubject

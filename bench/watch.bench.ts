@@ -8,6 +8,7 @@ import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { median } from './median.ts'
 import type { Measured } from './watch/measure.ts'
 import { type BenchKind, listText, objectOf } from './watch/objects.ts'
 
@@ -80,22 +81,19 @@ function report(runs: readonly Measured[]): void {
       .filter((one) => one.way === way)
       .map(of)
       .sort((a, b) => a - b)
-  const median: Choice = (way, of) => {
-    const all = sorted(way, of)
-    return all[all.length >> 1] ?? Number.NaN
-  }
+  const medianOf: Choice = (way, of) => median(sorted(way, of))
   const least: Choice = (way, of) => sorted(way, of)[0] ?? Number.NaN
   const parsePauseMs = least('parse', (r) => r.pauseMs)
   console.log(
-    `parse      CPU ${ms(median('parse', cpu))}, pause ${ms(parsePauseMs)}, peak ${mib(median('parse', peak))}`,
+    `parse      CPU ${ms(medianOf('parse', cpu))}, pause ${ms(parsePauseMs)}, peak ${mib(medianOf('parse', peak))}`,
   )
   for (const way of ['paged', 'streaming']) {
     const figures: readonly Figure[] = [
-      ['CPU', ms(median(way, cpu)), median(way, cpu) / median('parse', cpu), 1.2],
+      ['CPU', ms(medianOf(way, cpu)), medianOf(way, cpu) / medianOf('parse', cpu), 1.2],
       ['longest pause', ms(least(way, (r) => r.pauseMs)), least(way, (r) => r.pauseMs) / parsePauseMs, 0.05],
       ['… of a relist', ms(least(way, relistPause)), least(way, relistPause) / parsePauseMs, 0.05],
-      ['peak memory', mib(median(way, peak)), median(way, peak) / median('parse', peak), 0.33],
-      ['… of the reference', mib(median(way, peak)), median(way, peak) / referencePeakMiB(), 1.5],
+      ['peak memory', mib(medianOf(way, peak)), medianOf(way, peak) / medianOf('parse', peak), 0.33],
+      ['… of the reference', mib(medianOf(way, peak)), medianOf(way, peak) / referencePeakMiB(), 1.5],
     ]
     for (const [what, value, ratio, goal] of figures) {
       const verdict = ratio <= goal ? 'ok' : 'MISSED'

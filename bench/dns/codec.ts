@@ -16,7 +16,7 @@ import { noSurroundings, serverPlans } from '@kubewire/dns-core/corefile'
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { type Answer, decode, encode } from 'dns-packet'
-import { median } from '../proxy/median.ts'
+import { median } from '../median.ts'
 import { clusterOf, isHeadless, keyOfService, sliceAt } from './objects.ts'
 
 /** One figure against another, and what it is to be. */

@@ -17,7 +17,7 @@ import { startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import { cpuMs } from '../process-usage.ts'
 import { makePair } from './objects.ts'
-import { cpuPerRequest, ingressTsCommand, median, msUntilServed, startBackend } from './peer-measures.ts'
+import { cpuPerRequest, ingressTsCommand, msUntilServed, roundedMedian, startBackend } from './peer-measures.ts'
 
 const [, hostCount, image = ''] = process.argv.slice(2)
 const count = Number(hostCount)
@@ -139,7 +139,7 @@ async function timeToUpdate(api: MiniApiServer): Promise<Row> {
     api.apply(routeWith('h0', 'h0', prefix(`/v${at}`)))
     waits.push(await msUntil(200, 'h0', `/v${at}`))
   }
-  return { 'serve an update, all routes on one hostname, ms': median(waits) }
+  return { 'serve an update, all routes on one hostname, ms': roundedMedian(waits) }
 }
 
 async function measure(hosts: number): Promise<Row> {
@@ -171,7 +171,7 @@ function headerMatches(): Promise<Row> {
       last.push(await cpuPerRequest(pid, 'many.test', 2, 80, ['X-Tenant: t999']))
       plain.push(await cpuPerRequest(pid, 'plain.test', 2))
     }
-    return { large: median(last), small: median(plain) }
+    return { large: roundedMedian(last), small: roundedMedian(plain) }
   })
 }
 

@@ -16,8 +16,8 @@ import { cpuMs, pssMiB } from '../process-usage.ts'
 import {
   cpuPerRequest,
   ingressTsCommand,
-  median,
   msUntilServed,
+  roundedMedian,
   startBackend,
   traefikCommand,
 } from './peer-measures.ts'
@@ -113,7 +113,7 @@ async function newRoutes(api: MiniApiServer, pid: number): Promise<Row> {
     times.push(await msUntilServed(name, 1))
     while (!('status' in (api.get('HTTPRoute', name, 'shop') ?? {}))) await sleep(20)
   }
-  return { 'new route, ms': median(times), 'PSS, MiB': Math.round(pssMiB(pid)) }
+  return { 'new route, ms': roundedMedian(times), 'PSS, MiB': Math.round(pssMiB(pid)) }
 }
 
 /** Alternates with a second controller that has as many Ingresses and no Gateway API. Each round changes an unrelated object. */
@@ -138,8 +138,8 @@ function requests(routesApi: MiniApiServer, pid: number): Promise<Row> {
           ])
         }
         return {
-          'request, CPU µs': median(pairs.map(([ofRoute]) => ofRoute)),
-          'request, % of an Ingress': median(pairs.map(([ofRoute, ofIngress]) => (100 * ofRoute) / ofIngress)),
+          'request, CPU µs': roundedMedian(pairs.map(([ofRoute]) => ofRoute)),
+          'request, % of an Ingress': roundedMedian(pairs.map(([ofRoute, ofIngress]) => (100 * ofRoute) / ofIngress)),
           'status writes without a change': statusWrites - writesBefore,
         }
       },

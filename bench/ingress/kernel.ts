@@ -10,6 +10,7 @@ import { bundleDaemon, startDaemon } from '../../test/harness/daemon.ts'
 import { ingressArgs, ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
+import { median } from '../median.ts'
 import { clusterOf, hostAt, hostWithoutTls, ingressAt, makePair, sliceAt } from './objects.ts'
 
 const one = '10.20.3.4'
@@ -225,8 +226,4 @@ async function workerOf(world: World): Promise<number> {
   const master = Number(readFileSync(join(world.dir, 'run/nginx.pid'), 'utf8'))
   const children = readFileSync(`/proc/${master}/task/${master}/children`, 'utf8').trim().split(' ')
   return Number(children[0])
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0
 }

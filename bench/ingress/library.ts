@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import { snapshotOf } from '@kubewire/kube-model'
 import { createRenderer, createTranslator, dynamicData, printConfig } from '@kubewire/nginx-gen'
+import { median } from '../median.ts'
 import { clusterOf, hostAt, ingressAt, makePair } from './objects.ts'
 import { repeatedShape } from './repeated-shape.ts'
 
@@ -113,7 +114,7 @@ function childTicks(): number {
 }
 
 function medians(rows: readonly RoundCosts[]): RoundCosts {
-  const of = (read: (row: RoundCosts) => number): number => rows.map(read).sort((a, b) => a - b)[rows.length >> 1] ?? 0
+  const of = (read: (row: RoundCosts) => number): number => median(rows.map(read))
   return {
     translateMs: of((row) => row.translateMs),
     renderMs: of((row) => row.renderMs),
@@ -124,10 +125,6 @@ function medians(rows: readonly RoundCosts[]): RoundCosts {
     bytes: of((row) => row.bytes),
     repeatedBytes: of((row) => row.repeatedBytes),
   }
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0
 }
 
 function replaced<T>(list: readonly T[], at: number, item: T): readonly T[] {

@@ -11,9 +11,10 @@ import type { Ingress, KubeObject, Secret } from '@kubewire/kube-model'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { makePair } from '../../test/deploy/canaries.ts'
 import { ingressEnv } from '../../test/harness/ingress-launch.ts'
+import { pollUntil } from '../../test/harness/poll.ts'
 import { startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
-import { ingressTsCommand, median, startBackend } from './peer-measures.ts'
+import { ingressTsCommand, roundedMedian, startBackend } from './peer-measures.ts'
 
 const [, blockCount, image = ''] = process.argv.slice(2)
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-neighbour-'))
@@ -42,12 +43,7 @@ function ask(path: string): Promise<{ readonly status?: number | undefined; read
 }
 
 async function msUntil(isServed: () => Promise<boolean>): Promise<number> {
-  const startMs = performance.now()
-  while (!(await isServed())) {
-    if (performance.now() - startMs > 180_000) throw new Error('a change is not served after three minutes')
-    await sleep(5)
-  }
-  return performance.now() - startMs
+  return pollUntil(isServed, true, { limitMs: 180_000, intervalMs: 5 })
 }
 
 function newPath(): Promise<number> {
@@ -118,10 +114,10 @@ try {
   const row = (at: number): object => {
     const [quiet = [], busy = []] = [usual[at], beside[at]]
     const figures = {
-      usual: median(quiet),
-      median: median(busy),
+      usual: roundedMedian(quiet),
+      median: roundedMedian(busy),
       slowest: Math.max(...busy),
-      limit: 2 * median(quiet) + 1000,
+      limit: 2 * roundedMedian(quiet) + 1000,
     }
     return Object.fromEntries(Object.entries(figures).map(([name, ms]) => [`${name}, ms`, Math.round(ms)]))
   }

@@ -9,7 +9,7 @@ import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserve
 import { mustRun, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, site } from '../../test/ingress/sites.ts'
 import { ownCpuMs, processTree, pssMiB } from '../process-usage.ts'
-import { cpuPerRequest, median, msUntilServed, startBackend } from './peer-measures.ts'
+import { cpuPerRequest, msUntilServed, roundedMedian, startBackend } from './peer-measures.ts'
 
 const [, largest, , , ourRoot = '', theirRoot = '', only] = process.argv.slice(2)
 const roots = [ourRoot, theirRoot]
@@ -81,7 +81,7 @@ async function withController(
 async function requestCost(pid: number): Promise<number> {
   const rounds: number[] = []
   for (let round = 0; round < 4; round++) rounds.push(await cpuPerRequest(pid, 'h0.test', 2, port))
-  return median(rounds.slice(1))
+  return roundedMedian(rounds.slice(1))
 }
 
 async function p99Ms(): Promise<number> {
@@ -91,7 +91,7 @@ async function p99Ms(): Promise<number> {
     const [, value, unit] = /99%\s+([\d.]+)(\w+)/.exec(await mustRun({ program: 'wrk', args })) ?? []
     rounds.push(Number(value) * (unit === 'us' ? 0.001 : unit === 's' ? 1000 : 1))
   }
-  return median(rounds)
+  return roundedMedian(rounds)
 }
 
 /** The workers' CPU time for one replaced endpoint, with the requests that make each worker use the new ones. */
@@ -111,7 +111,7 @@ async function endpointChangeMs(pid: number, api: MiniApiServer): Promise<number
     await Promise.all(Array.from({ length: 8 }, () => msUntilServed('sticky', 1, port)))
     rounds.push(workersMs() - beforeMs)
   }
-  return median(rounds.slice(1))
+  return roundedMedian(rounds.slice(1))
 }
 
 async function changeMs(api: MiniApiServer): Promise<number> {
@@ -121,7 +121,7 @@ async function changeMs(api: MiniApiServer): Promise<number> {
     rounds.push(await msUntilServed(`changed${round}`, 1, port))
     await sleep(betweenChangesMs)
   }
-  return median(rounds)
+  return roundedMedian(rounds)
 }
 
 function measureMetrics(root: string): Promise<Row> {

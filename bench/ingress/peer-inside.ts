@@ -13,8 +13,8 @@ import { cpuMs, pssMiB } from '../process-usage.ts'
 import {
   cpuPerRequest,
   ingressTsCommand,
-  median,
   msUntilServed,
+  roundedMedian,
   startBackend,
   traefikCommand,
 } from './peer-measures.ts'
@@ -69,7 +69,7 @@ async function changesAndRequests(api: MiniApiServer, pid: number): Promise<Row>
   for (const quarter of [1, 2, 3]) {
     perRequest.push(await cpuPerRequest(pid, `h${Math.floor((api.list('Ingress').length * quarter) / 4)}.test`, 3))
   }
-  return { 'new Ingress, ms': median(added), 'request, CPU µs': median(perRequest) }
+  return { 'new Ingress, ms': roundedMedian(added), 'request, CPU µs': roundedMedian(perRequest) }
 }
 
 async function hardStarts(certificates: number): Promise<Record<string, Row>> {

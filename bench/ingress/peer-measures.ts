@@ -6,9 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ingressFlags } from '@kubewire/nginx-gen'
 import { ingressArgs } from '../../test/harness/ingress-launch.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { median } from '../median.ts'
 import { cpuMs } from '../process-usage.ts'
 
-export const median = (values: number[]): number => Number(values.sort((a, b) => a - b)[values.length >> 1]?.toFixed(1))
+export const roundedMedian = (values: number[]): number => Number(median(values).toFixed(1))
 
 export async function msUntilServed(name: string, pollMs: number, port = 80): Promise<number> {
   const startMs = performance.now()

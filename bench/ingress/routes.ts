@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
+import { median } from '../median.ts'
 import { hostAt } from './objects.ts'
 import {
   backendAddress,
@@ -205,8 +206,4 @@ end`,
   const [, amount = '0', unit = 'ms'] = /99% +([\d.]+)(us|ms|s)/.exec(text) ?? []
   const p99Millis = Number(amount) * (unit === 'us' ? 0.001 : unit === 's' ? 1000 : 1)
   return { requests: count(/(\d+) requests in/), failures, p99Millis }
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0
 }

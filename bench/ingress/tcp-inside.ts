@@ -13,7 +13,7 @@ import { ingressEnv } from '../../test/harness/ingress-launch.ts'
 import { mustRun, runProgram, startProgram } from '../../test/harness/process.ts'
 import { serviceAt, settingsOf, tlsSecret } from '../../test/ingress/sites.ts'
 import { cpuMs } from '../process-usage.ts'
-import { cpuPerRequest, ingressTsCommand, median, startBackend, traefikCommand } from './peer-measures.ts'
+import { cpuPerRequest, ingressTsCommand, roundedMedian, startBackend, traefikCommand } from './peer-measures.ts'
 
 const [, , image = '', traefik = '', ...words] = process.argv.slice(2)
 const protocol = words.includes('tls') ? 'TLS' : 'TCP'
@@ -123,7 +123,7 @@ try {
       gigabytes.push(await cpuPerGigabyte(pid, port))
     }
   const row = (name: 'connections' | 'gigabytes'): object => {
-    const [own = 0, peer = 0] = running.map((side) => median(side[name]))
+    const [own = 0, peer = 0] = running.map((side) => roundedMedian(side[name]))
     return { 'ingress-ts': own, Traefik: peer, ratio: Number((own / peer).toPrecision(2)) }
   }
   console.log(

@@ -7,9 +7,10 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
+import { poll } from '../../test/harness/poll.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
+import { median } from '../median.ts'
 import { cpuMs, residentMiB } from '../process-usage.ts'
-import { median } from '../proxy/median.ts'
 import { type ClusterSize, lastObjectsOf, probeAddresses } from './objects.ts'
 import type { LargeScene, LargeSubject } from './subjects.ts'
 
@@ -89,12 +90,9 @@ export async function waitUntilServing(
 }
 
 async function waitFor(running: RunningProgram, isTrue: () => Promise<boolean>, limitMs: number): Promise<void> {
-  const endMs = Date.now() + limitMs
-  while (!(await isTrue())) {
-    if (!running.isRunning()) throw new Error(`it ended: ${running.output().slice(-500)}`)
-    if (Date.now() > endMs) throw new Error(`not in ${limitMs / 1000} s: ${running.output().slice(-500)}`)
-    await delay(pollMs)
-  }
+  if (await poll(isTrue, (isDone) => isDone || !running.isRunning(), { limitMs, intervalMs: pollMs })) return
+  const reason = running.isRunning() ? `not in ${limitMs / 1000} s` : 'it ended'
+  throw new Error(`${reason}: ${running.output().slice(-500)}`)
 }
 
 async function startApi(netns: Netns, kubeconfig: string, size: ClusterSize): Promise<RunningProgram> {

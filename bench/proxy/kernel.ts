@@ -14,8 +14,8 @@ import { originalBinary } from '../../test/harness/api-server.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
 import { imageCommand } from '../image-command.ts'
+import { median } from '../median.ts'
 import { cpuMs, ownCpuMs, residentMiB } from '../process-usage.ts'
-import { median } from './median.ts'
 import { clusterOf, serviceAt, sliceAt } from './objects.ts'
 
 /** Which way into the kernel. */

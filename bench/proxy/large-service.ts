@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { connectNetns, createNetns, type Netns } from '../../test/harness/netns.ts'
-import { median } from './median.ts'
+import { median } from '../median.ts'
 import { clusterOf } from './objects.ts'
 import { type ProxyScene, startProxyScene, until } from './scene.ts'
 

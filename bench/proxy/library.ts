@@ -12,8 +12,8 @@ import {
   proxyOptions,
 } from '@kubewire/iptables-gen'
 import { snapshotOf } from '@kubewire/kube-model'
+import { median } from '../median.ts'
 import { measureCText } from './c-text.ts'
-import { median } from './median.ts'
 import { clusterOf, keyOfService, sliceAt } from './objects.ts'
 import { writePlainText } from './plain-text.ts'
 

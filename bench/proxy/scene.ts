@@ -1,11 +1,11 @@
 // A proxy and an API server in a network namespace of their own.
 
-import { setTimeout as delay } from 'node:timers/promises'
 import type { Manifest } from '@kubewire/iptables-gen/cases'
 import { node } from '@kubewire/kube-model/testing'
 import { createMiniCluster } from '../../test/conformance/proxy/cluster.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
 import { createNetns, type Netns } from '../../test/harness/netns.ts'
+import { pollUntil } from '../../test/harness/poll.ts'
 import type { RunningProgram } from '../../test/harness/process.ts'
 import { imageCommand } from '../image-command.ts'
 import { cpuMs } from '../process-usage.ts'
@@ -63,8 +63,7 @@ export async function startProxyScene(
 
 /** The pause grows with the wait, so that polling neither blurs a short time nor slows a long one. */
 export async function until(isDone: () => Promise<boolean>): Promise<void> {
-  for (const startMs = Date.now(); !(await isDone()); await delay((Date.now() - startMs) / 30))
-    if (Date.now() - startMs > 600_000) throw new Error('no effect in ten minutes')
+  await pollUntil(isDone, true, { limitMs: 600_000, intervalMs: (elapsedMs) => elapsedMs / 30 })
 }
 
 // Fields 14 to 17 of proc(5) stat are in ticks of 10 ms, and count only children that have ended.

@@ -10,6 +10,7 @@ import { readReply, type SeenReply } from '@kubewire/dns-core/cases'
 import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserver'
 import { askOverTcp, askOverUdp } from '../conformance/dns/ask.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { poll } from '../harness/poll.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
 /** One running daemon. */
@@ -115,10 +116,5 @@ export async function eventually<T>(
   holds: (value: T) => boolean,
   limitMs = 10_000,
 ): Promise<T> {
-  const endMs = Date.now() + limitMs
-  for (;;) {
-    const value = await look()
-    if (holds(value) || Date.now() > endMs) return value
-    await new Promise((resolve) => setTimeout(resolve, 50))
-  }
+  return poll(look, holds, { limitMs, intervalMs: 50 })
 }

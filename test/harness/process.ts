@@ -3,7 +3,7 @@
 // process ends, whatever way it ends.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { setTimeout as delay } from 'node:timers/promises'
+import { poll } from './poll.ts'
 
 /** A program to start. */
 export interface ProgramOptions {
@@ -129,14 +129,11 @@ export function startProgram(options: ProgramOptions): RunningProgram {
     },
     // Less than the proxy's sync period, whose full sync would hide a missed change.
     async waitUntil(isReady, limitMs = 25_000) {
-      const startMs = Date.now()
-      const endMs = startMs + limitMs
-      while (!(await isReady())) {
-        if (!isRunning) throw new Error(`${options.program} ended before it was ready\n${output}`)
-        if (Date.now() > endMs) throw new Error(`${options.program} was not ready after ${limitMs} ms\n${output}`)
-        // Many conditions start a process, so a long wait polls less often.
-        await delay(Math.min(25 + (Date.now() - startMs) / 8, 250))
-      }
+      // Many conditions start a process, so a long wait polls less often.
+      const intervalMs = (elapsedMs: number): number => Math.min(25 + elapsedMs / 8, 250)
+      if (await poll(isReady, (isDone) => isDone || !isRunning, { limitMs, intervalMs })) return
+      const reason = isRunning ? `was not ready after ${limitMs} ms` : 'ended before it was ready'
+      throw new Error(`${options.program} ${reason}\n${output}`)
     },
   }
 }

@@ -13,6 +13,7 @@ import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
 import { killIfAlive } from '../harness/pids.ts'
+import { poll } from '../harness/poll.ts'
 import { mustRun, type RunningProgram, startProgram } from '../harness/process.ts'
 import { controlArguments } from './control.ts'
 import { openGrpcStreams, openWebSockets, type Streams, startBackends } from './long-streams.ts'
@@ -112,11 +113,8 @@ async function statusOf(host: string): Promise<number> {
 
 async function waitFor(holds: () => Promise<boolean>, limitMs = 30_000): Promise<number> {
   const startMs = Date.now()
-  while (!(await holds())) {
-    if (Date.now() - startMs > limitMs) return Number.POSITIVE_INFINITY
-    await delay(5)
-  }
-  return Date.now() - startMs
+  const isInTime = await poll(holds, Boolean, { limitMs, intervalMs: 5 })
+  return isInTime ? Date.now() - startMs : Number.POSITIVE_INFINITY
 }
 
 async function reloadsOf(): Promise<number> {

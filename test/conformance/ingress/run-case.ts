@@ -14,6 +14,7 @@ import {
   type IngressCase,
   type RequestSpec,
 } from '@kubewire/nginx-gen/cases'
+import { poll } from '../../harness/poll.ts'
 import { runProgram } from '../../harness/process.ts'
 import type { CaseFile, ProbeResult } from '../area.ts'
 import { admissionComplaint } from './admission.ts'
@@ -213,6 +214,5 @@ function result(probe: string, complaint: string | undefined): ProbeResult {
 }
 
 async function waitUntil(holds: () => boolean | Promise<boolean>, limitMs = 1000): Promise<void> {
-  const untilMs = Date.now() + limitMs
-  while (!(await holds()) && Date.now() < untilMs) await new Promise((resolve) => setTimeout(resolve, 20))
+  await poll(holds, Boolean, { limitMs, intervalMs: 20 })
 }

@@ -10,12 +10,13 @@ import { ConfigMaps } from '@kubewire/informer/resources'
 import { onTestFinished } from 'vitest'
 import { keyPair, kubeconfigWith } from '../../harness/cluster-pki.ts'
 import { listen } from '../../harness/listen.ts'
+import { pollUntil } from '../../harness/poll.ts'
 
 export const json = { 'content-type': 'application/json' }
 export const added = (name, data = '') => `${JSON.stringify({ type: 'ADDED', object: { metadata: { name }, data } })}\n`
 
 export async function until(condition) {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2))
+  await pollUntil(() => Boolean(condition()), true, { limitMs: 180_000, intervalMs: 2 })
 }
 
 /** Returns a function that writes a file and returns its path. */

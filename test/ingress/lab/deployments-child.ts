@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { createMemoryCgroup } from '../../../bench/dns/memory-cgroup.ts'
-import { cpuPerRequest, median, startBackend } from '../../../bench/ingress/peer-measures.ts'
+import { cpuPerRequest, roundedMedian, startBackend } from '../../../bench/ingress/peer-measures.ts'
 import { makePair } from '../../deploy/canaries.ts'
 import { addApplications, makeEdits, openWebSocket, ownSettings, prepareDeployments } from './deployments.ts'
 import { exchange } from './gateways.ts'
@@ -99,9 +99,9 @@ async function measureCpu(releasedFile: string) {
       cpuPerRequest(Number(readFileSync(`${runDir}/nginx.pid`, 'utf8')), host, 2, port, ['Origin: https://ui1.test'])
     const rounds = []
     while (rounds.length < 21) rounds.push(await Promise.all(forms.map(measure)))
-    const ratioTo = (at) => median(rounds.map((one) => (100 * one[0]) / one[at])) / 100
+    const ratioTo = (at) => roundedMedian(rounds.map((one) => (100 * one[0]) / one[at])) / 100
     return {
-      µs: median(rounds.map(([ours]) => ours)),
+      µs: roundedMedian(rounds.map(([ours]) => ours)),
       '÷ 5ae877ea': ratioTo(1).toFixed(2),
       '÷ server blocks': ratioTo(2).toFixed(2),
     }

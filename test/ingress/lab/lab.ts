@@ -8,11 +8,11 @@ import { createServer, request } from 'node:http'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { createMiniApiServer, gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { decode, encode } from 'dns-packet'
 import { ingressArgs, ingressEnv } from '../../harness/ingress-launch.ts'
 import { waitForOldWorkers } from '../../harness/nginx-workers.ts'
+import { pollUntil } from '../../harness/poll.ts'
 import { startProgram } from '../../harness/process.ts'
 import { addresses, configMap, gateway, gatewayApi, ingress, route, service } from './objects.ts'
 
@@ -32,12 +32,7 @@ export const get = (host, path = '/', headers = {}) => ask({ port: 80, path, hea
 
 /** Resolves with the milliseconds until `read` gives `wanted`. */
 export async function until(read, wanted: unknown = true, limitMs = 30_000): Promise<number> {
-  const startMs = Date.now()
-  for (let found = await read(); found !== wanted; found = await read()) {
-    if (Date.now() - startMs > limitMs) throw new Error(`expected ${wanted} of ${read}, got ${found}`)
-    await sleep(25)
-  }
-  return Date.now() - startMs
+  return Math.round(await pollUntil(read, wanted, { limitMs }))
 }
 
 /** Answers from `records`: name → addresses, or `silent`. Every other name does not exist. */
