@@ -19,9 +19,9 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { toolOptions } from '../tools/test/tool-options.mjs'
 import { bundleDaemon } from './harness/daemon.ts'
-import { whyNoNetns } from './harness/netns.ts'
+import { whyNoDaemons } from './harness/guards.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoDaemons()
 if (reason !== undefined) console.log(`demo.kernel.ts skipped: ${reason}`)
 
 const name = `kwt${process.pid}`

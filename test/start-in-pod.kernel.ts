@@ -7,9 +7,10 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { bundleDaemon } from './harness/daemon.ts'
-import { createNetns, whyNoNetns } from './harness/netns.ts'
+import { whyNoDaemons } from './harness/guards.ts'
+import { createNetns } from './harness/netns.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoDaemons()
 if (missing !== undefined) console.log(`start-in-pod.kernel.ts is skipped: ${missing}`)
 
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-pod-'))

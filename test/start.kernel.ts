@@ -6,9 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { bundleDaemon } from './harness/daemon.ts'
-import { createNetns, type Netns, whyNoNetns } from './harness/netns.ts'
+import { whyNoDaemons } from './harness/guards.ts'
+import { createNetns, type Netns } from './harness/netns.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoDaemons()
 if (missing !== undefined) console.log(`start.kernel.ts is skipped: ${missing}`)
 
 const nobodyListens = `apiVersion: v1

@@ -17,7 +17,8 @@ const usage = `usage: npm test -- [--all [--shard NAME]] [--require-programs] [P
   (nothing)           lint, types, the unit tests, and each daemon's main job on real parts
   --all               every check and test, with long tables whole, and those of the ingress on the newer nginx too
   --shard NAME        with --all: one of ${[...shards.keys()].join(', ')}; the checks belong to ${shardWithChecks}
-  --require-programs  download or compile the upstream programs, newer Nodes and a newer nginx; a skipped test is a failure
+  --require-programs  download or compile the upstream programs, newer Nodes and a newer nginx; a skipped test is a failure,
+                      and a test finds only the programs that the set-up installs
   PATH…               only the test files whose path contains one of these, and no checks`
 
 const { values: flags, positionals: filters } = readArguments()
@@ -69,7 +70,7 @@ async function main() {
   const jobs = [{ name: 'programs', run: () => awaitPrograms(upstream, missing) }]
   if (hasChecks) jobs.push({ name: 'checks', run: async () => add(await runChecks(isQuickRun ? quickChecks : [])) })
   const env = {
-    KUBEWIRE_PACKAGES: [...packages.keys()].join(' '),
+    ...(requiresPrograms ? { KUBEWIRE_PACKAGES: [...packages.keys()].join(' ') } : {}),
     ...(flags.all ? { KUBEWIRE_THOROUGH: '1' } : {}),
     ...(filters.length === 0 ? { KUBEWIRE_WHOLE_RUN: '1' } : {}),
   }

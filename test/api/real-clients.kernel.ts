@@ -5,12 +5,12 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { originalBinary } from '../harness/api-server.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 import { type ClientScene, openClientScene } from './client-scene.ts'
 
 const seconds = Number(process.env['CHURN_SECONDS'] ?? '10')
 const seed = Number(process.env['CHURN_SEED'] ?? '7')
-const reason = whyNoNetns() ?? whyNoOriginals()
+const reason = whyNoProxy() ?? whyNoOriginals()
 if (reason !== undefined) console.log(`real-clients.kernel.ts skipped: ${reason}`)
 
 function whyNoOriginals(): string | undefined {

@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import type { Area, AreaRun } from './area.ts'
 import { loadArea } from './area-table.ts'
 import { casesNamed } from './find-cases.ts'
@@ -55,7 +55,7 @@ function undecidedFiles(area: Area['name']): readonly string[] {
   return lines.filter((line) => line.includes(': ')).map((line) => line.slice(0, line.indexOf(': ')))
 }
 
-const reason = whyNoNetns()
+const reason = whyNoDaemons()
 if (reason !== undefined) console.log(`real-parts.kernel.ts skipped: ${reason}`)
 
 describe.skipIf(reason !== undefined).each(sample)('$area cases on the real parts', ({ area: name, files }) => {

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics/metrics.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { alertCases } from './alert-cases.ts'
 import { alertNames, runAlertCases } from './alert-rules.ts'
 import { canaries, forbiddenTexts, leaksIn, makePair } from './canaries.ts'
@@ -27,7 +27,7 @@ import {
 } from './running-daemons.ts'
 import { startPrometheus } from './running-prometheus.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoDaemons()
 if (missing !== undefined) console.log(`running.kernel.ts is skipped: ${missing}`)
 const deploy = join(dirname(dirname(dirname(fileURLToPath(import.meta.url)))), 'deploy')
 

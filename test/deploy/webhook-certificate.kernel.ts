@@ -8,10 +8,11 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { originalBinary, type RealApiServer, startRealApiServer, whyNoOriginals } from '../harness/api-server.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import { root } from './render-chart.ts'
 
-const reason = whyNoNetns() ?? whyNoOriginals('server', 'kube-apiserver', 'helm', 'kubectl')
+const reason = whyNoDaemons() ?? whyNoOriginals('server', 'kube-apiserver', 'helm', 'kubectl')
 if (reason !== undefined) console.log(`webhook-certificate.kernel.ts skipped: ${reason}`)
 
 const chart = join(root, 'deploy/ingress-ts/chart')

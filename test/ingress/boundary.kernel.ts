@@ -2,13 +2,13 @@
 // KUBEWIRE_FUZZ_SECONDS=1800 makes it long, and KUBEWIRE_SEED picks other objects.
 
 import { expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { openLab } from './lab/open-lab.ts'
 
 const seconds = Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)
 const seed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
 
-it.skipIf(whyNoNetns() !== undefined)(
+it.skipIf(whyNoIngress() !== undefined)(
   'nothing that one namespace creates harms another',
   async () => {
     const lab = await openLab('boundary')

@@ -4,10 +4,11 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { bundleDaemon, startDaemon } from '../harness/daemon.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { ChurnResult } from './churn.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress('wrk')
 if (missing !== undefined) console.log(`churn.kernel.ts is skipped: ${missing}`)
 
 const changes = Number(process.env['CHURN_CHANGES'] ?? 80)

@@ -1,11 +1,11 @@
 // The client's address on every way in, on real nginx. The table is in lab/client-address.ts.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { waysIn } from './lab/client-address.ts'
 import { openLab } from './lab/open-lab.ts'
 
-describe.skipIf(whyNoNetns() !== undefined).each([true, false])('with SSL passthrough %s', (hasPassthrough) => {
+describe.skipIf(whyNoIngress() !== undefined).each([true, false])('with SSL passthrough %s', (hasPassthrough) => {
   let lab: Awaited<ReturnType<typeof openLab>>
   beforeAll(async () => {
     lab = await openLab('client-address', [`--enable-ssl-passthrough=${hasPassthrough}`])

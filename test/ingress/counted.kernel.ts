@@ -4,10 +4,10 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { startWorld, type World } from './world.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`counted.kernel.ts is skipped: ${missing}`)
 
 function site(name: string, annotations: { readonly [name: string]: string } = {}): KubeObject {

@@ -6,9 +6,9 @@ import type { IngressCase } from '@kubewire/nginx-gen/cases'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { AreaRun } from '../conformance/area.ts'
 import { area } from '../conformance/ingress/area.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`daemon.kernel.ts is skipped: ${missing}`)
 
 const nginxClass: KubeObject = {

@@ -1,13 +1,13 @@
 // One team's deployments beside the sessions of another, and the route data that spares reloads.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { oldWorkerScenarios } from './lab/old-workers.ts'
 import { openLab } from './lab/open-lab.ts'
 import { routeDataScenarios } from './lab/route-data.ts'
 import { tlsNameScenarios } from './lab/tls-names.ts'
 
-describe.skipIf(whyNoNetns() !== undefined)('deployments', () => {
+describe.skipIf(whyNoIngress() !== undefined)('deployments', () => {
   let lab: Awaited<ReturnType<typeof openLab>>
   beforeAll(async () => {
     lab = await openLab('deployments')

@@ -7,13 +7,14 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { bundleDaemon } from '../harness/daemon.ts'
-import { createNetns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
+import { createNetns } from '../harness/netns.ts'
 
 const [first = 1, last = first] = (process.env['KUBEWIRE_SEEDS'] ?? '1-3').split('-').map(Number)
 const seeds = Array.from({ length: last - first + 1 }, (_, at) => String(first + at))
 const timeoutMs = 120_000 * seeds.length
 
-it.skipIf(whyNoNetns() !== undefined)(
+it.skipIf(whyNoIngress() !== undefined)(
   'all forms of the configuration respond alike',
   { timeout: timeoutMs },
   async () => {

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { createStreamFiles } from '../../apps/ingress-ts/src/nginx/stream-files.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 
-it.skipIf(whyNoNetns() !== undefined)('changes endpoints on a full disk, and keeps a table that outgrows it', () => {
+it.skipIf(whyNoIngress() !== undefined)('changes endpoints on a full disk, and keeps a table that outgrows it', () => {
   const dir = mkdtempSync(join(tmpdir(), 'full-disk-'))
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=2m', 'tmpfs', dir])
   onTestFinished(() => {

@@ -9,11 +9,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasHelm, root } from '../deploy/render-chart.ts'
 import { originalBinary, type RealApiServer, startRealApiServer, whyNoOriginals } from '../harness/api-server.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
-const missing = whyNoNetns() ?? whyNoOriginals('server', 'kube-apiserver', 'kubectl')
+const missing = whyNoIngress() ?? whyNoOriginals('server', 'kube-apiserver', 'kubectl')
 if (missing !== undefined) console.log(`gateway-class.kernel.ts is skipped: ${missing}`)
 
 describe.skipIf(missing !== undefined || !hasHelm)('the finalizer of a GatewayClass', () => {

@@ -7,12 +7,12 @@ import { extensionRef, gateway, gatewayObject, httpRoute, namespace, ruleTo } fr
 import { gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { configMap, passwords, prefix } from './gateway-cases.ts'
 import { serviceAt, settingsOf, site, tlsSecret } from './sites.ts'
 import { startWorld, type World } from './world.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`gateway-policy.kernel.ts is skipped: ${missing}`)
 
 const token = '/.well-known/acme-challenge/t0ken'

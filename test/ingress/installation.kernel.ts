@@ -15,10 +15,11 @@ import { listenBridge } from '../harness/bridge.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import { startForwarder } from '../harness/forwarder.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`installation.kernel.ts is skipped: ${missing}`)
 
 const folder = join(dirname(fileURLToPath(import.meta.url)), 'installation')

@@ -6,7 +6,7 @@ import { diffIngress } from '@kubewire/analysis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { makePair } from '../deploy/canaries.ts'
 import { whyNoOriginals } from '../harness/api-server.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { migrationCases } from './lab/migration/cases.ts'
 import { convert, ingressesOf, routesOf, supportOf } from './lab/migration/convert.ts'
 import { describes, differencesOf, harmless } from './lab/migration/differences.ts'
@@ -19,7 +19,7 @@ const settings = { 'use-forwarded-headers': 'true', 'proxy-real-ip-cidr': `${pro
 /** The cases run in batches, so that the duration of one hook does not grow with the number of combinations. */
 const casesPerLab = 52
 
-describe.skipIf((whyNoNetns() ?? whyNoOriginals('ingress2gateway')) !== undefined)('a migrated host', () => {
+describe.skipIf((whyNoIngress() ?? whyNoOriginals('ingress2gateway')) !== undefined)('a migrated host', () => {
   let lab: Awaited<ReturnType<typeof openLab>>
   const cases = []
   const observed = []

@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { type RunningProgram, startProgram } from '../harness/process.ts'
 import { startWorld, type World } from './world.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`ocsp.kernel.ts is skipped: ${missing}`)
 
 const host = 'a.example.org'

@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { makeCertificates } from '../conformance/ingress/certificates.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { serviceAt, settingsOf, site, tlsSecret } from './sites.ts'
 import { startWorld, type World } from './world.ts'
 
-describe.skipIf(whyNoNetns() !== undefined)('a running controller', () => {
+describe.skipIf(whyNoIngress() !== undefined)('a running controller', () => {
   let world: World
   let pairs: Awaited<ReturnType<typeof makeCertificates>>
   let dir: string

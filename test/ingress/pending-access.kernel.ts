@@ -4,7 +4,7 @@ import { namespace } from '@kubewire/kube-model/testing'
 import { gatewayApiDefinitions } from '@kubewire/mini-apiserver'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { makeCertificates } from '../conformance/ingress/certificates.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { serviceAt, settingsOf, site, tlsSecret } from './sites.ts'
 import { startWorld } from './world.ts'
 
@@ -35,7 +35,7 @@ function protectable(isProtected: boolean) {
   ]
 }
 
-describe.skipIf(whyNoNetns() !== undefined)('while every reload fails on a port that is in use', () => {
+describe.skipIf(whyNoIngress() !== undefined)('while every reload fails on a port that is in use', () => {
   let world: Awaited<ReturnType<typeof startWorld>>
   const overTls = ['--resolve', 'tls.test:443:127.0.0.1', 'https://tls.test/']
 

@@ -4,11 +4,11 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { type RunningProgram, startProgram } from '../harness/process.ts'
 import { startWorld, type World } from './world.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`questions.kernel.ts is skipped: ${missing}`)
 
 /** Answers with the status that X-Gate asks for and tells over how many connections it was asked. */

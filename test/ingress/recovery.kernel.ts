@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { makeCertificates } from '../conformance/ingress/certificates.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { serviceAt, settingsOf, site, tlsSecret } from './sites.ts'
 import { startWorld } from './world.ts'
 
@@ -14,7 +14,7 @@ const filler = `server { listen 127.0.0.1:8099; location / { content_by_lua_bloc
   end
 } } }`
 
-describe.skipIf(whyNoNetns() !== undefined)('a controller in trouble', () => {
+describe.skipIf(whyNoIngress() !== undefined)('a controller in trouble', () => {
   let world: Awaited<ReturnType<typeof startWorld>>
   const until = (holds) => world.daemon.waitUntil(holds, 60_000)
   const isPushFailing = async () => /data_push_failing\{.*kind="servers".*\} 1/.test(await world.health('/metrics'))

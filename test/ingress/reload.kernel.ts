@@ -3,11 +3,11 @@
 
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { controlArguments } from './control.ts'
 import { startWorld, type World } from './world.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress('wrk')
 if (missing !== undefined) console.log(`reload.kernel.ts is skipped: ${missing}`)
 
 const backend = { service: { name: 'tea', port: { number: 80 } } }

@@ -6,9 +6,10 @@ import { join } from 'node:path'
 import { parseConfig, type SimulatedRequest, simulateRequest } from '@kubewire/nginx-gen'
 import { readRequest, requestTables } from '@kubewire/nginx-gen/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`requests.kernel.ts is skipped: ${missing}`)
 
 describe.skipIf(missing !== undefined)('the request tables on a real nginx', () => {

@@ -8,12 +8,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoServer } from '../harness/echo-server.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { httpGet } from '../harness/http-get.ts'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`restart.kernel.ts is skipped: ${missing}`)
 
 const manifests = (endpoint: string): string => `

@@ -22,12 +22,13 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 import type { WorldAnswer } from './asker.ts'
 import { createRandom, randomObjects, randomRequests, type WorldRequest, worldBackends } from './random-world.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`routes.kernel.ts is skipped: ${missing}`)
 
 const seeds = Array.from({ length: Number(process.env['ROUTES_WORLDS'] ?? 8) }, (_, at) => 1000 + at)

@@ -8,11 +8,12 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { originalBinary, type RealApiServer, startRealApiServer } from '../harness/api-server.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { ingressArgs, ingressEnv } from '../harness/ingress-launch.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
-const missing = whyNoNetns() ?? whyNoOriginal()
+const missing = whyNoIngress() ?? whyNoOriginal()
 if (missing !== undefined) console.log(`secrets.kernel.ts is skipped: ${missing}`)
 
 function whyNoOriginal(): string | undefined {

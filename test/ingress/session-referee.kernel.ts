@@ -2,7 +2,7 @@
 // KUBEWIRE_SEED picks other edits, and KUBEWIRE_RELEASE names a commit to referee in place of this controller.
 
 import { expect, it, onTestFinished } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { bundleRelease } from './bundle-release.ts'
 import { openLab } from './lab/open-lab.ts'
 
@@ -10,7 +10,7 @@ const seconds = Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)
 const seed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
 const release = process.env['KUBEWIRE_RELEASE']
 
-it.skipIf(whyNoNetns() !== undefined)(
+it.skipIf(whyNoIngress() !== undefined)(
   'a session stays exactly if its client still reaches its Service',
   async () => {
     const lab = await openLab('referee', ['--enable-ssl-passthrough'])

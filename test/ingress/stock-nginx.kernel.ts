@@ -7,7 +7,8 @@ import { join } from 'node:path'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { generateNginx } from '@kubewire/nginx-gen'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 
 const backend = `http.createServer(({ url, headers }, response) => {
   const own = { 'X-Frame-Options': 'backend', 'X-Powered-By': 'backend', 'X-Debug': 'backend', 'Set-Cookie': 'of=' + url }
@@ -50,7 +51,7 @@ function objects(pair) {
   ]
 }
 
-describe.skipIf(whyNoNetns() !== undefined)('stock nginx', () => {
+describe.skipIf(whyNoIngress() !== undefined)('stock nginx', () => {
   let directory = ''
   let netns: Netns
 

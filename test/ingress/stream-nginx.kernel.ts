@@ -4,11 +4,11 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { openLab } from './lab/open-lab.ts'
 import { streamNginxScenarios } from './lab/stream-nginx.ts'
 
-describe.skipIf(whyNoNetns() !== undefined)('the nginx for streams', () => {
+describe.skipIf(whyNoIngress() !== undefined)('the nginx for streams', () => {
   let lab: Awaited<ReturnType<typeof openLab>>
   beforeAll(async () => {
     lab = await openLab('stream-nginx')

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { makeCertificates } from '../conformance/ingress/certificates.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { serviceAt, settingsOf, site, tlsSecret } from './sites.ts'
 import { startWorld, type World } from './world.ts'
 
@@ -21,7 +21,7 @@ socket.write('PROXY TCP4 ' + source + ' 10.20.3.5 4000 443\\r\\n', () => {
   tls.pipe(process.stdout)
 })`
 
-describe.skipIf(whyNoNetns() !== undefined).each(['--routes=data', '--dynamic=false'])('with %s', (mode) => {
+describe.skipIf(whyNoIngress() !== undefined).each(['--routes=data', '--dynamic=false'])('with %s', (mode) => {
   let world: World
   let dir: string
   const https = (host, source = '198.51.100.7') => world.netns.mustRun(process.execPath, ['-e', client, source, host])

@@ -9,10 +9,10 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { detectNginxVersion } from '../../apps/ingress-ts/src/nginx/nginx-commands.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { startWorld, type World } from './world.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoIngress()
 if (missing !== undefined) console.log(`tls.kernel.ts is skipped: ${missing}`)
 
 const dir = mkdtempSync(join(tmpdir(), 'kubewire-tls-'))

@@ -1,12 +1,12 @@
 // Applications work behind real nginx as they do on a direct connection. The table is in lab/transparency/exchanges.ts.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { openLab } from './lab/open-lab.ts'
 import { ingressCases } from './lab/transparency/ingress-cases.ts'
 import { routeCases } from './lab/transparency/route-cases.ts'
 
-describe.skipIf(whyNoNetns() !== undefined).each([true, false])('with Lua %s', (hasLua) => {
+describe.skipIf(whyNoIngress('gunicorn') !== undefined).each([true, false])('with Lua %s', (hasLua) => {
   let lab: Awaited<ReturnType<typeof openLab>>
   beforeAll(async () => {
     lab = await openLab('transparency', [`--dynamic=${hasLua}`])

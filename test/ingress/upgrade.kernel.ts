@@ -1,14 +1,14 @@
 // This controller takes over the nginx and the run directory of each release.
 
 import { afterAll, beforeAll, describe, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { hasHistory, releases } from '../packages/released-files.ts'
 import { bundleRelease } from './bundle-release.ts'
 import { openLab } from './lab/open-lab.ts'
 
 const isAtLeast = (commit, first) => releases().indexOf(commit) >= releases().indexOf(first)
 
-describe.skipIf(whyNoNetns() !== undefined || !hasHistory())('an upgrade', () => {
+describe.skipIf(whyNoIngress() !== undefined || !hasHistory())('an upgrade', () => {
   let lab: Awaited<ReturnType<typeof openLab>>
   beforeAll(async () => {
     lab = await openLab('upgrade')

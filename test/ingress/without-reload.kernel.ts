@@ -1,11 +1,11 @@
 // Endpoints and source ranges that nginx follows without a reload. The scenarios are in lab/without-reload.ts.
 
 import { afterAll, beforeAll, describe, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoIngress } from '../harness/guards.ts'
 import { openLab } from './lab/open-lab.ts'
 import { withoutReloadScenarios } from './lab/without-reload.ts'
 
-describe.skipIf(whyNoNetns() !== undefined)('without a reload', () => {
+describe.skipIf(whyNoIngress() !== undefined)('without a reload', () => {
   let lab: Awaited<ReturnType<typeof openLab>>
   beforeAll(async () => {
     lab = await openLab('without-reload', ['--enable-ssl-passthrough'])

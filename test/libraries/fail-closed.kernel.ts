@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { generateRules } from '@kubewire/iptables-gen'
 import { generateNginx } from '@kubewire/nginx-gen'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import { forSeeds } from '../policy/for-seeds.ts'
 import { damage } from './damage.ts'
 import { outsider, pod, protectedBalancer, protectedSite } from './protected-clusters.ts'
@@ -14,7 +15,7 @@ import { outsider, pod, protectedBalancer, protectedSite } from './protected-clu
 const timeout = 180_000 + 1000 * Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)
 const backend = `http.createServer(({ url }, response) => response.writeHead(url === '/check' ? 401 : 200).end(url === '/check' ? '' : 'backend')).listen(8080)`
 
-describe.skipIf(whyNoNetns() !== undefined)('a mistake never widens access', () => {
+describe.skipIf(whyNoDaemons() !== undefined)('a mistake never widens access', () => {
   let netns: Netns
 
   async function reaches(url, ...flags) {

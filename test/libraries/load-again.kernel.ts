@@ -4,7 +4,8 @@
 import { generateRules } from '@kubewire/iptables-gen'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { createNetns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns } from '../harness/netns.ts'
 import { forSeeds } from '../policy/for-seeds.ts'
 
 const timeout = 180_000 + 1000 * Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)
@@ -76,7 +77,7 @@ function comparable(mode, text) {
   return lines.map((line) => line.replace(/ \[\d+:\d+\]$/, ''))
 }
 
-it.skipIf(whyNoNetns() !== undefined).each([
+it.skipIf(whyNoProxy() !== undefined).each([
   ['iptables', 4],
   ['iptables', 6],
   ['nftables', 4],

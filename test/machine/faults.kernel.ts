@@ -6,15 +6,15 @@ import { join } from 'node:path'
 import { encodeQuery, queryOf } from '@kubewire/dns-core'
 import { describe, expect, it } from 'vitest'
 import { metricSum } from '../conformance/proxy/read-metrics.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { ingressArgs } from '../harness/ingress-launch.ts'
-import { whyNoNetns } from '../harness/netns.ts'
 import { ingressSubject } from '../transitions/ingress-subject.ts'
 import { requestHttp } from '../transitions/node.ts'
 import { createMachine } from './machine.ts'
 
 const originalOf = (name) => join(import.meta.dirname, '../originals/bin', name)
 const reason =
-  whyNoNetns() ?? (['coredns', 'kube-proxy'].map(originalOf).every(existsSync) ? undefined : 'no originals')
+  whyNoDaemons() ?? (['coredns', 'kube-proxy'].map(originalOf).every(existsSync) ? undefined : 'no originals')
 if (reason !== undefined) console.log(`faults.kernel.ts skipped: ${reason}`)
 
 function dns({ directory, files, dialer }) {

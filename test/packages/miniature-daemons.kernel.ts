@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import { dependenciesOn, mustInstall, npmLayout, writeFiles } from './install-tarballs.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'kwtest-miniature-'))
@@ -33,7 +34,7 @@ it.each([
   expect(execFileSync(process.execPath, ['-e', script], { cwd, encoding: 'utf8' })).toBe('[]\n')
 })
 
-describe.skipIf(whyNoNetns() !== undefined)('the miniature daemons', () => {
+describe.skipIf(whyNoDaemons() !== undefined)('the miniature daemons', () => {
   let cwd = ''
   let netns: Netns
 

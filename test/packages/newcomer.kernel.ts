@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { sourceFiles } from '../../tools/check/source-files.mjs'
 import { findKubeTools } from '../../tools/setup/kube-tools.mjs'
 import { toolOptions } from '../../tools/test/tool-options.mjs'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const kubectl = findKubeTools().find((path) => path.endsWith('kubectl'))
@@ -23,13 +23,16 @@ const machineScript = `
   for directory in /var/lib/nginx /run; do mount -t tmpfs -o mode=755 none $directory; done
   echo "newcomer:*:${uid}:${uid}::$1/home:/bin/bash" >> /etc/passwd
   echo "newcomer:*:${uid}:" >> /etc/group
-  mkdir "$1/sudo-path" && cp -P "$PATH"/* "$1/sudo-path" && rm "$1"/sudo-path/{node,npm,npx,kubectl}
-  cp "$PATH/kubectl" "$1/sudo-path"
+  mkdir "$1/sudo-path"
+  # The first program of each name stays.
+  (IFS=:; for directory in $PATH; do ln -s "$directory"/* "$1/sudo-path" 2> /dev/null || true; done)
+  rm "$1"/sudo-path/{node,npm,npx,kubectl}
+  cp "$(command -v kubectl)" "$1/sudo-path"
   printf '%s\\n' "Defaults secure_path=$1/sudo-path, !fqdn, !pam_session, !pam_acct_mgmt, logfile=$1/sudo.log" \\
     'newcomer ALL=NOPASSWD: ALL' > /etc/sudoers
   echo ready && exec cat`
 
-describe.skipIf(whyNoNetns() !== undefined || kubectl === undefined)('an ordinary user', { timeout }, () => {
+describe.skipIf(whyNoDaemons() !== undefined || kubectl === undefined)('an ordinary user', { timeout }, () => {
   let scratch = ''
   let checkout = ''
   let machine: ReturnType<typeof spawn>

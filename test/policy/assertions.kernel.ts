@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { openLab } from '../ingress/lab/open-lab.ts'
 import { aboutConnection, aboutResponse, aboutServing, isAdmitted } from './assertions/about-requests.ts'
 import { createEvaluator, withoutPods } from './assertions/evaluate.ts'
@@ -27,7 +27,7 @@ it('has values for every setting that is not listed as unsampled', () => {
   expect([...annotationValues, ...configMapValues].filter(([, values]) => values.length === 0)).toEqual([])
 })
 
-describe.skipIf(whyNoNetns() !== undefined)('no untrue assertion passes', () => {
+describe.skipIf(whyNoDaemons() !== undefined)('no untrue assertion passes', () => {
   let scratch: string
   let lab: Awaited<ReturnType<typeof openLab>>
   let evaluator: Awaited<ReturnType<typeof createEvaluator>>

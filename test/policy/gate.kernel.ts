@@ -2,13 +2,13 @@
 // protection. KUBEWIRE_EDITS=1000 makes that many, and KUBEWIRE_SEED chooses them.
 
 import { expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { openLab } from '../ingress/lab/open-lab.ts'
 
 const seed = Number(process.env['KUBEWIRE_SEED'] ?? 1)
 const edits = Number(process.env['KUBEWIRE_EDITS'] ?? Math.max(20, Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)))
 
-it.skipIf(whyNoNetns() !== undefined)(
+it.skipIf(whyNoDaemons() !== undefined)(
   'diff misses no edit that changes where a request arrives',
   { timeout: 180_000 + edits * 10_000 },
   async () => {

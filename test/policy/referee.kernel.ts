@@ -12,7 +12,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { baseManifests } from '../../apps/kubewire/src/up/base-manifests.ts'
 import { seeded } from '../differential/seeded.ts'
 import { bundleDaemon } from '../harness/daemon.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { aboutServiceConnection, connectionsTo } from './assertions/about-services.ts'
 import { createEvaluator, withoutPods } from './assertions/evaluate.ts'
 import {
@@ -28,7 +28,7 @@ const wanted = Number(process.env['KUBEWIRE_QUESTIONS'] ?? 200)
 const forMs = Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0) * 1000
 const name = `kwr${process.pid}`
 
-describe.skipIf(whyNoNetns() !== undefined)('explain and the daemons', () => {
+describe.skipIf(whyNoDaemons() !== undefined)('explain and the daemons', () => {
   const directory = mkdtempSync(join(tmpdir(), 'kubewire-referee-'))
   const manifests = join(directory, 'manifests')
   afterAll(() => rmSync(directory, { recursive: true, force: true }))

@@ -7,11 +7,11 @@ import { createRealDriver } from '../conformance/proxy/real-driver.ts'
 import { randomProxyCluster } from '../differential/proxy-cluster.ts'
 import { seeded } from '../differential/seeded.ts'
 import { whyNoOriginals } from '../harness/api-server.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 
 const clusters = Number(process.env['KUBEWIRE_CLUSTERS'] ?? 1)
 
-it.skipIf((whyNoNetns() ?? whyNoOriginals('kube-proxy')) !== undefined).each(['iptables', 'nftables'] as const)(
+it.skipIf((whyNoProxy() ?? whyNoOriginals('kube-proxy')) !== undefined).each(['iptables', 'nftables'] as const)(
   'agrees with kube-proxy in %s mode',
   async (mode) => {
     const settings = { backend: 'nft', pace: 'fast' }

@@ -5,7 +5,8 @@ import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { startDaemon } from '../harness/daemon.ts'
-import { createNetns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns } from '../harness/netns.ts'
 
 const ports = [{ name: 'dns', port: 53, protocol: 'UDP' }]
 const families = {
@@ -15,7 +16,7 @@ const families = {
 // The bundle finds koffi only through NODE_PATH.
 const withKoffi = fileURLToPath(new URL('../../apps/kube-proxy-ts/node_modules', import.meta.url))
 
-describe.skipIf(whyNoNetns() !== undefined)('stale UDP conntrack entries', () => {
+describe.skipIf(whyNoProxy() !== undefined)('stale UDP conntrack entries', () => {
   it.each([
     ['IPv4', 'netlink'],
     ['IPv6', 'netlink'],

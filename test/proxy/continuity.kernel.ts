@@ -16,11 +16,12 @@ import { startDaemon } from '../harness/daemon.ts'
 import { type Dialer, startDialer } from '../harness/dialer.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoServer } from '../harness/echo-server.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 import { renderedRules, rulesOf } from '../harness/saved-rules.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`continuity.kernel.ts skipped: ${reason}`)
 
 const kills = Number(process.env['KUBEWIRE_KILLS'] ?? 20)

@@ -5,11 +5,11 @@ import { readFileSync } from 'node:fs'
 import { endpointSlice } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { metricSum } from '../conformance/proxy/read-metrics.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 import { readProc } from '../harness/pids.ts'
 import { objects, useProxyFixture } from './daemon-fixture.ts'
 
-describe.skipIf(whyNoNetns() !== undefined)('kube-proxy-ts', () => {
+describe.skipIf(whyNoProxy() !== undefined)('kube-proxy-ts', () => {
   const proxy = useProxyFixture()
   const { metrics, save, start } = proxy
 

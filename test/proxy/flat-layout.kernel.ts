@@ -11,10 +11,11 @@ import { startDaemon } from '../harness/daemon.ts'
 import { type Dialer, startDialer } from '../harness/dialer.ts'
 import { startEchoServer } from '../harness/echo-process.ts'
 import type { EchoServer } from '../harness/echo-server.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`flat-layout.kernel.ts skipped: ${reason}`)
 
 const kubeProxy = fileURLToPath(new URL('../originals/bin/kube-proxy', import.meta.url))

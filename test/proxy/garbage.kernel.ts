@@ -14,9 +14,10 @@ import {
 import { type KubeObject, parseCidr, parseIp, snapshotOf } from '@kubewire/kube-model'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`garbage.kernel.ts skipped: ${reason}`)
 
 const nastyText = fc.oneof(

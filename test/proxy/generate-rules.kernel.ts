@@ -3,7 +3,8 @@
 import { generateRules } from '@kubewire/iptables-gen'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { createNetns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns } from '../harness/netns.ts'
 
 const backend = 'http.createServer((request, response) => response.end(request.socket.localAddress)).listen(8080)'
 const families = {
@@ -11,7 +12,7 @@ const families = {
   6: { iptables: 'ip6tables', clusterIP: 'fd00:96::4', url: '[fd00:96::4]', pods: ['fd00:244::1', 'fd00:244::2'] },
 }
 
-it.skipIf(whyNoNetns() !== undefined).each([
+it.skipIf(whyNoProxy() !== undefined).each([
   ['iptables', 4],
   ['iptables', 6],
   ['nftables', 4],

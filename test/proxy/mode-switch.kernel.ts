@@ -7,11 +7,11 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { startDaemon } from '../harness/daemon.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 import { backendAddress, createTestNode, requestHttp } from '../transitions/node.ts'
 import { startTraffic, type Traffic } from '../transitions/traffic.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`mode-switch.kernel.ts skipped: ${reason}`)
 
 const [serviceCount, walk] = process.env.KUBEWIRE_THOROUGH

@@ -23,9 +23,10 @@ import { type KubeObject, parseCidr, parseIp, snapshotOf } from '@kubewire/kube-
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { randomService, randomSlice, serviceName } from '../differential/proxy-objects.ts'
 import { seeded } from '../differential/seeded.ts'
-import { createNetns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns } from '../harness/netns.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`nft-layouts.kernel.ts skipped: ${reason}`)
 
 const rounds = Number(process.env['KUBEWIRE_ROUNDS'] ?? 12)

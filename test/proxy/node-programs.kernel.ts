@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { endpointSlice } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 import { useProxyFixture } from './daemon-fixture.ts'
 
-describe.skipIf(whyNoNetns() !== undefined)('kube-proxy-ts', () => {
+describe.skipIf(whyNoProxy() !== undefined)('kube-proxy-ts', () => {
   const proxy = useProxyFixture()
   const { save, start } = proxy
 

@@ -11,9 +11,9 @@ import {
 } from '@kubewire/iptables-gen/cases'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createRealDriver } from '../conformance/proxy/real-driver.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`packets.kernel.ts skipped: ${reason}`)
 
 describe.skipIf(reason !== undefined).each(['nft', 'legacy'])('packets on the kernel, iptables-%s', (backend) => {

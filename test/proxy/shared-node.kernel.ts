@@ -5,9 +5,10 @@ import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { bundleDaemon, startDaemon } from '../harness/daemon.ts'
-import { createNetns, whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
+import { createNetns } from '../harness/netns.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`shared-node.kernel.ts skipped: ${reason}`)
 
 async function startAfter(script: string, ...flags: string[]) {

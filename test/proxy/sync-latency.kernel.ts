@@ -2,10 +2,10 @@
 
 import { endpointSlice } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 import { useProxyFixture } from './daemon-fixture.ts'
 
-describe.skipIf(whyNoNetns() !== undefined)('kube-proxy-ts', () => {
+describe.skipIf(whyNoProxy() !== undefined)('kube-proxy-ts', () => {
   const proxy = useProxyFixture()
   const { save, start } = proxy
 

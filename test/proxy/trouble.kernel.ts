@@ -12,11 +12,12 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { createMiniCluster, type MiniCluster } from '../conformance/proxy/cluster.ts'
 import { metricSum, readMetrics } from '../conformance/proxy/read-metrics.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { whyNoProxy } from '../harness/guards.ts'
 import { httpGet } from '../harness/http-get.ts'
-import { createNetns, type Netns, whyNoNetns } from '../harness/netns.ts'
+import { createNetns, type Netns } from '../harness/netns.ts'
 import type { RunningProgram } from '../harness/process.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoProxy()
 if (reason !== undefined) console.log(`trouble.kernel.ts skipped: ${reason}`)
 
 // Longer than one program waits for the lock; 30 was run too.

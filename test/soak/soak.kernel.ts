@@ -1,11 +1,11 @@
 // The soak in its shortest useful form: every fault once, with few Services. `pnpm soak` is the long one.
 
 import { describe, expect, it, onTestFailed } from 'vitest'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { faults } from './faults.ts'
 import { runSoak } from './run-soak.ts'
 
-const missing = whyNoNetns()
+const missing = whyNoDaemons()
 if (missing !== undefined) console.log(`soak.kernel.ts is skipped: ${missing}`)
 
 const warningsOf = (log) => log.split('\n').filter((line) => /^[WE]\d{4} |\[(?:warn|error)/i.test(line))

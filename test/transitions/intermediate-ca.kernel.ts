@@ -7,13 +7,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createRealCluster } from '../conformance/proxy/cluster.ts'
 import { whyNoOriginals } from '../harness/api-server.ts'
 import { servingFlags, trustingKubeconfig } from '../harness/cluster-pki.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { dnsSubject } from './dns-subject.ts'
 import { ingressSubject } from './ingress-subject.ts'
 import { createTestNode, type TestNode } from './node.ts'
 import { proxySubject } from './proxy-subject.ts'
 
-const reason = whyNoNetns() ?? whyNoOriginals('kube-apiserver', 'server')
+const reason = whyNoDaemons() ?? whyNoOriginals('kube-apiserver', 'server')
 if (reason !== undefined) console.log(`intermediate-ca.kernel.ts skipped: ${reason}`)
 
 describe.skipIf(reason !== undefined)('with an intermediate CA', () => {

@@ -4,7 +4,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
-import { whyNoNetns } from '../harness/netns.ts'
+import { whyNoDaemons } from '../harness/guards.ts'
 import { dnsSubject } from './dns-subject.ts'
 import { ingressSubject } from './ingress-subject.ts'
 import { createTestNode, type TestNode } from './node.ts'
@@ -12,7 +12,7 @@ import { proxySubject } from './proxy-subject.ts'
 import type { Pod, Subject } from './subject.ts'
 import { startTraffic } from './traffic.ts'
 
-const reason = whyNoNetns()
+const reason = whyNoDaemons()
 if (reason !== undefined) console.log(`transitions.kernel.ts skipped: ${reason}`)
 
 const faultOf = { down: 'refuseConnection', throttling: 'throttle', up: undefined, hanging: 'hang' }

@@ -13,3 +13,4 @@ export declare function installMissingPackages(
 ): readonly string[]
 /** PATH with the sbin directories. */
 export declare function withSbin(path?: string): string
+export const installScript: string

@@ -3,6 +3,7 @@
 // installs what is missing as root, and otherwise prints the command; `--check` only looks.
 
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { withoutNewServices } from './services.mjs'
@@ -32,7 +33,7 @@ export const systemPackages = new Map([
   ['openssl', 'certificates in tests'],
 ])
 
-/** The same for what only the tests need. They find no program that is not listed (known-programs.ts). */
+/** The same for what only the tests need. In CI, they find no program that is not listed (known-programs.ts). */
 export const testPackages = new Map([
   ['git', 'tests of kubewire diff, installing from git'],
   ['libcap2-bin', "setcap, for the test of the images' launcher"],
@@ -98,6 +99,16 @@ export function installMissingPackages(say, wanted = systemPackages) {
 }
 
 /**
+ * Installs its arguments. One broken source fails the update, although the others may have the packages. apt-get installs
+ * nothing if one package is unavailable, and exits with 100, so each then gets a call of its own.
+ */
+export const installScript = `exec 2>&1; apt-get update -q
+add() { apt-get install -qy --no-install-recommends --no-remove "$@"; }
+add "$@"; status=$?
+if [ $status = 100 ] && [ $# -gt 1 ]; then for name; do add "$name"; done; fi
+exit $status`
+
+/**
  * Shows the output of apt-get only if it fails.
  *
  * @param {(line: string) => void} say
@@ -105,15 +116,13 @@ export function installMissingPackages(say, wanted = systemPackages) {
  */
 function install(say, names) {
   const env = { ...process.env, PATH: withSbin(), DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1' }
-  // One broken source fails the update, although the others may have the packages.
-  const script = 'exec 2>&1; apt-get update -q; apt-get install -qy --no-install-recommends --no-remove "$@"'
   // Ctrl-C ends apt-get. This process must outlive it, to undo the changes to services.
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP']
   const ignore = () => {}
   for (const name of signals) process.on(name, ignore)
   let result
   const disabled = withoutNewServices(() => {
-    result = spawnSync('sh', ['-c', script, 'sh', ...names], { env, encoding: 'utf8', maxBuffer: 1e8 })
+    result = spawnSync('sh', ['-c', installScript, 'sh', ...names], { env, encoding: 'utf8', maxBuffer: 1e8 })
   })
   for (const name of signals) process.off(name, ignore)
   if (result.status !== 0) say(result.stdout)
@@ -121,9 +130,11 @@ function install(say, names) {
   if (result.signal !== null) process.kill(process.pid, result.signal)
 }
 
-/** PATH with the directories of nginx and iptables, which Debian gives to root alone. */
+/** PATH with the directories of nginx and iptables, which Debian gives to root alone, and without entries that name a file. */
 export function withSbin(path = process.env['PATH'] ?? '') {
-  return [...new Set([...path.split(':'), '/usr/local/sbin', '/usr/sbin', '/sbin'])].filter(Boolean).join(':')
+  const entries = new Set([...path.split(':'), '/usr/local/sbin', '/usr/sbin', '/sbin'])
+  const isFile = (entry) => existsSync(entry) && !existsSync(`${entry}/.`)
+  return [...entries].filter((entry) => entry !== '' && !isFile(entry)).join(':')
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
-import { systemPackages } from './system-packages.mjs'
+import { installScript, systemPackages } from './system-packages.mjs'
 
 const script = join(dirname(fileURLToPath(import.meta.url)), 'system-packages.mjs')
 const dir = mkdtempSync(join(tmpdir(), 'packages-'))
@@ -41,4 +41,16 @@ describe('system packages', () => {
   it('a system without dpkg is left alone', () => {
     expect(check('no dpkg').status).toBe(0)
   })
+})
+
+it.each([
+  ['in one call', ['nginx', 'curl'], { status: 0, stdout: 'nginx curl\n' }],
+  ['beside an unavailable one', ['nginx', 'unavailable', 'curl'], { status: 100, stdout: 'nginx\ncurl\n' }],
+])('installs packages %s', (_title, names, result) => {
+  const bin = mkdtempSync(join(dir, 'bin-'))
+  const aptGet = '#!/bin/sh\ncase "$*" in *unavailable*) exit 100 ;; install*) shift 4; echo "$@" ;; esac\n'
+  writeFileSync(join(bin, 'apt-get'), aptGet, { mode: 0o755 })
+  expect(
+    spawnSync('/bin/sh', ['-c', installScript, 'sh', ...names], { env: { PATH: bin }, encoding: 'utf8' }),
+  ).toMatchObject(result)
 })

@@ -8,9 +8,10 @@ import { missingNodes } from '../setup/newer-nodes.mjs'
 import { root } from '../setup/set-up.mjs'
 import { systemPackages, testPackages } from '../setup/system-packages.mjs'
 import { missingUpstreamPrograms } from '../setup/upstream-programs.mjs'
+import { missingIngressParts, missingProxyParts } from './daemon-parts.mjs'
 import { canHaveOwnNetwork } from './network-namespace.mjs'
 
-/** Test files → the Debian packages that they need. A test finds no other program (known-programs.ts). */
+/** Test files → the Debian packages that they need. In CI, a test finds no other program (known-programs.ts). */
 const packagesByPath = [
   [/^(?:apps\/kubewire|packages\/manifests|tools|test)\//, ['git']],
   [/^(?:apps|packages\/informer|test)\//, ['curl', 'openssl']],
@@ -41,7 +42,21 @@ export function packagesFor(files, { withChecks = false } = {}) {
 /** What a test may be skipped for, and the guards in its source that ask for it. */
 const requirements = [
   { name: 'Linux', guard: /process\.platform/, isMet: () => process.platform === 'linux' },
-  { name: 'root on Linux, with network namespaces', guard: /whyNoNetns/, isMet: canHaveOwnNetwork },
+  {
+    name: 'root on Linux, with network namespaces',
+    guard: /whyNo(?:Netns|Ingress|Proxy|Daemons)/,
+    isMet: canHaveOwnNetwork,
+  },
+  {
+    name: "nginx with Debian's Lua, headers-more, stream and njs modules, openssl and curl",
+    guard: /whyNo(?:Ingress|Daemons)|hasLua/,
+    isMet: () => missingIngressParts().length === 0,
+  },
+  {
+    name: 'iptables, nft and conntrack',
+    guard: /whyNo(?:Proxy|Daemons)/,
+    isMet: () => missingProxyParts().length === 0,
+  },
   {
     name: 'helm and kubectl',
     guard: /hasHelm|hasRenderers|isInstalled|kubectl ===/,
@@ -51,6 +66,11 @@ const requirements = [
     name: 'Node 24 and 26 (`--require-programs`)',
     guard: /describeMainJobs|nodeProgram/,
     isMet: () => missingNodes().length === 0,
+  },
+  {
+    name: '`--require-programs`',
+    guard: /KUBEWIRE_PACKAGES/,
+    isMet: () => process.argv.includes('--require-programs'),
   },
   { name: 'git', guard: /hasGit/, isMet: () => spawnSync('git', ['--version']).error === undefined },
   { name: 'the Git history', guard: /hasHistory/, isMet: () => existsSync(join(root, '.git')) },

@@ -1,11 +1,11 @@
 // The area `ingress`: suites ingress, field/ingress and ingress-recorded. Real runs happen inside one namespace, where
 // this process keeps a child; library runs look at the rendered configuration only.
 
-import { spawnSync } from 'node:child_process'
 import { type IngressCase, isIngressCase, type KeyPair, runIngressCase } from '@kubewire/nginx-gen/cases'
 import { ingressSchema } from '../../../apps/kubewire/src/cases/schemas/ingress.ts'
 import { bundleDaemon, startDaemon } from '../../harness/daemon.ts'
-import { createNetns, whyNoNetns } from '../../harness/netns.ts'
+import { whyNoIngress } from '../../harness/guards.ts'
+import { createNetns } from '../../harness/netns.ts'
 import type { Area, AreaRun, CaseFile, ProbeResult, RunOptions } from '../area.ts'
 import { schemaFaults } from '../schema-faults.ts'
 import { makeCertificates } from './certificates.ts'
@@ -29,7 +29,7 @@ async function open(options: RunOptions): Promise<AreaRun> {
     const routes = options.settings['routes'] === 'data' ? 'data' : 'static'
     return { runCase: (file) => runInLibrary(file, routes), close: async () => {} }
   }
-  const missing = whyNoNetns() ?? whyNoNginx()
+  const missing = whyNoIngress()
   if (missing !== undefined) throw new Error(missing)
   const netns = await createNetns('ingress')
   const controllerFile = await bundleDaemon('ingress-ts')
@@ -62,12 +62,4 @@ async function runInLibrary(file: CaseFile, routes: 'static' | 'data'): Promise<
   // Without openssl the Secrets hold placeholders, and hosts get the default certificate.
   const pairs = await makeCertificates(certificates).catch(() => new Map<string, KeyPair>())
   return runIngressCase(file, pairs, routes)
-}
-
-function whyNoNginx(): string | undefined {
-  if (spawnSync('nginx', ['-v']).error !== undefined)
-    return 'the program nginx is missing (apt-get install nginx-light libnginx-mod-http-lua libnginx-mod-http-headers-more-filter libnginx-mod-stream)'
-  if (spawnSync('openssl', ['version']).error !== undefined)
-    return 'the program openssl is missing (apt-get install openssl)'
-  return undefined
 }

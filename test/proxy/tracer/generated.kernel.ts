@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { whyNoNetns } from '../../harness/netns.ts'
+import { whyNoProxy } from '../../harness/guards.ts'
 import { kernelVerdicts } from './kernel-verdicts.ts'
 import { tracedVerdicts } from './traced-verdicts.ts'
 
@@ -100,7 +100,7 @@ const ruleSets = fc.tuple(...Object.entries(hooks).map(tableOf)).map((tables) =>
 const toIpv6 = (text) => text.replace(/10\.(\d)\.0\.(\d)/g, 'fd1$1::$2').replaceAll('/24', '/64')
 const seeds = Array.from({ length: Number(process.env.TRACER_SEEDS ?? 16) }, (_, seed) => seed)
 
-describe.skipIf(whyNoNetns() !== undefined)('the tracer against the kernel', () => {
+describe.skipIf(whyNoProxy() !== undefined)('the tracer against the kernel', () => {
   it.each(seeds)('gives the one right verdict for each packet, seed %i', async (seed) => {
     const family = seed % 4 === 3 ? 6 : 4
     const inFamily = family === 6 ? toIpv6 : String

@@ -70,19 +70,25 @@ it('verifies the API server with --certificate-authority, and authenticates with
   ])
 })
 
-it('controllerOptions includes the flags, the local addresses, the webhook port, the limits and a key matcher', () => {
-  const options = buildControllerOptions(flagsOf('--validating-webhook=:8443', '--disable-catch-all'), false, 'west')
-  expect(options).toMatchObject({
-    host: { addresses: expect.arrayContaining(['127.0.0.1']), webhookPort: 8443, hasResolver: true },
-    disableCatchAll: true,
-    hasIngressClasses: false,
-    zone: 'west',
-    openFiles: expect.any(Number),
-  })
-  expect(options.backlog).toBeGreaterThanOrEqual(511)
-  const foreign = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' })
-  expect([pair.key, foreign].map((key) => options.keyMatches(pair.cert, key))).toEqual([true, false])
-})
+it.runIf(process.platform === 'linux')(
+  'controllerOptions includes the flags, the local addresses, the webhook port, the limits and a key matcher',
+  () => {
+    const options = buildControllerOptions(flagsOf('--validating-webhook=:8443', '--disable-catch-all'), false, 'west')
+    expect(options).toMatchObject({
+      host: { addresses: expect.arrayContaining(['127.0.0.1']), webhookPort: 8443, hasResolver: true },
+      disableCatchAll: true,
+      hasIngressClasses: false,
+      zone: 'west',
+      openFiles: expect.any(Number),
+    })
+    expect(options.backlog).toBeGreaterThanOrEqual(511)
+    const foreign = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+      type: 'pkcs8',
+      format: 'pem',
+    })
+    expect([pair.key, foreign].map((key) => options.keyMatches(pair.cert, key))).toEqual([true, false])
+  },
+)
 
 it.each([
   [0, 'www'],

@@ -63,14 +63,17 @@ it('still responds to a worker while others are silent or send invalid requests'
   expect([JSON.parse(await ask({ pid: 1 })).refusals, log.error.mock.calls.length]).toEqual([[], 2])
 })
 
-it('collectCrashedWorkers returns an exited worker with a leftover file only once', () => {
-  const directory = createDirectory()
-  const ended = 2 ** 22 + 1
-  for (const name of [process.pid, ended]) writeFileSync(join(directory, String(name)), '')
-  expect([collectCrashedWorkers(directory), collectCrashedWorkers(directory)]).toEqual([[ended], []])
-  expect(readdirSync(directory)).toEqual([String(process.pid)])
-  expect([reauthorizesSessions(directory, process.pid), reauthorizesSessions(directory, 1)]).toEqual([true, false])
-})
+it.runIf(process.platform === 'linux')(
+  'collectCrashedWorkers returns an exited worker with a leftover file only once',
+  () => {
+    const directory = createDirectory()
+    const ended = 2 ** 22 + 1
+    for (const name of [process.pid, ended]) writeFileSync(join(directory, String(name)), '')
+    expect([collectCrashedWorkers(directory), collectCrashedWorkers(directory)]).toEqual([[ended], []])
+    expect(readdirSync(directory)).toEqual([String(process.pid)])
+    expect([reauthorizesSessions(directory, process.pid), reauthorizesSessions(directory, 1)]).toEqual([true, false])
+  },
+)
 
 it('collectCrashedWorkers finds a crashed worker on the next call after EMFILE', () => {
   const directory = createDirectory()
