@@ -39,7 +39,7 @@ export type { NodeDetails } from './trace/trace-on-node.ts'
 
 // Input and errors
 
-export type { Corefile } from './input/corefile-input.ts'
+export type { Corefile } from './cluster/corefile.ts'
 export type { IngressOptions } from './input/ingress-input.ts'
 export type { Input, Skipped } from './input/input.ts'
 export type { ProxySettings } from './input/proxy-input.ts'

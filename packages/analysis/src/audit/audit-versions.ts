@@ -1,12 +1,11 @@
 // The version sections of `kubewire audit`. They list the behaviour changes since the versions of ingress-nginx,
 // CoreDNS and kube-proxy that the cluster runs, limited to those that affect the input.
 
-import { corefileOf, mountedFiles } from '../input/corefile-input.ts'
-import { inferMainController } from '../input/find-controller.ts'
+import { inferMainController } from '../cluster/controllers.ts'
+import { corefileOf, mountedFiles } from '../cluster/corefile.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { markdownList } from '../report/escape.ts'
-import { findIngressVersionChanges } from '../versions/ingress-changes.ts'
 import {
   applicableVersionChanges,
   buildUpgradeAdvice,
@@ -18,6 +17,7 @@ import {
 } from '../versions/running-version.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { proxyConfigurationsInObjects } from './audit-ipvs.ts'
+import { findIngressVersionChanges } from './ingress-changes.ts'
 
 /** The changes of one program, both as a Markdown section and as audit entries. */
 export interface VersionAudit {

@@ -1,8 +1,8 @@
 // The public `audit` function, which lists the ingress-nginx features that a cluster would need after a migration.
 
 import { keyOf, type Problem } from '@kubewire/kube-model'
+import { inferMainController } from '../cluster/controllers.ts'
 import { describeSkipped, printCountAndNames } from '../input/describe-skipped.ts'
-import { inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { isUnreadableInput } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'

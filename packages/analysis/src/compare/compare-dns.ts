@@ -4,9 +4,9 @@
 
 import { type Query, queryOf, type Reply, rcode, rrType } from '@kubewire/dns-core'
 import { parseCorefile } from '@kubewire/dns-core/corefile'
+import { type Corefile, createParserEnvironment, defaultCorefileName, mountedFiles } from '../cluster/corefile.ts'
+import { createClusterDns, forwardLookupZones, plainDnsListener } from '../cluster/dns-server.ts'
 import { InputError } from '../errors.ts'
-import { createClusterDns, forwardLookupZones, plainDnsListener } from '../input/cluster-dns.ts'
-import { type Corefile, createParserEnvironment, defaultCorefileName, mountedFiles } from '../input/corefile-input.ts'
 import type { Input } from '../input/input.ts'
 import { applicableVersionChanges, detectRunningVersions, printVersion } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'

@@ -14,6 +14,8 @@ import {
   sourceTree,
 } from '@kubewire/nginx-gen'
 import { configMapNamed, controllerConfigMaps, effectiveDirectives } from '@kubewire/nginx-gen/internal'
+import { findIngressVersionChanges } from '../audit/ingress-changes.ts'
+import { type InferredController, inferMainController } from '../cluster/controllers.ts'
 import { classifyHost, type RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
@@ -21,10 +23,8 @@ import { serverSamples } from '../diff/samples/ingress-samples.ts'
 import { buildHostRequests, type HostRequests } from '../diff/samples/sample-requests.ts'
 import { sampleInternetAddress } from '../engine/clients/client.ts'
 import { InputError } from '../errors.ts'
-import { type InferredController, inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { findIngressVersionChanges } from '../versions/ingress-changes.ts'
 import {
   detectRunningVersions,
   isVersionInRange,

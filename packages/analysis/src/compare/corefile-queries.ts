@@ -4,7 +4,7 @@
 import { rrType, typeName } from '@kubewire/dns-core'
 import type { Directive } from '@kubewire/dns-core/corefile'
 import { parseIp } from '@kubewire/kube-model'
-import type { MountedFiles } from '../input/corefile-input.ts'
+import type { MountedFiles } from '../cluster/corefile.ts'
 import { regexExample } from '../layers/regex-example.ts'
 import { nonexistentLabel, reverseNameOf, type SampleQuery } from './sample-query.ts'
 

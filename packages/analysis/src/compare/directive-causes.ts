@@ -2,7 +2,7 @@
 // controller), for `kubewire ingress compare`. A result's `witness` is the example that the report shows.
 
 import { settings } from '@kubewire/nginx-gen'
-import type { InferredController } from '../input/find-controller.ts'
+import type { InferredController } from '../cluster/controllers.ts'
 import { attributeToVersionChanges, type ComparedSample, type SampleResult } from './comparison.ts'
 import type { ConfigSimulationResult } from './config-simulator.ts'
 import { type DirectiveDifference, notSet } from './directive-differences.ts'

@@ -4,7 +4,7 @@
 
 import type { Model, SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
-import type { InferredController } from '../input/find-controller.ts'
+import type { InferredController } from '../cluster/controllers.ts'
 import { luaFieldValue } from './controller-lua.ts'
 import { type DirectiveDifference, differingDirectives } from './directive-differences.ts'
 import { normalizedDirectivesAt, printNode } from './directives.ts'

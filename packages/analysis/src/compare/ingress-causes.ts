@@ -6,11 +6,11 @@
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { type Decision, listHostClaims, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import type { InferredController } from '../cluster/controllers.ts'
 import type { RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import { notFoundAnswer } from '../diff/evaluate/answer.ts'
 import { printClient, rangesContain, sampleInternetAddress } from '../engine/clients/client.ts'
-import type { InferredController } from '../input/find-controller.ts'
 import {
   attributeToVersionChanges,
   type ComparedSample,

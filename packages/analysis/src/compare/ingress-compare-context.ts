@@ -2,7 +2,7 @@
 // Used by ingress-causes.ts, directive-causes.ts and canary-differences.ts.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import type { InferredController } from '../input/find-controller.ts'
+import type { InferredController } from '../cluster/controllers.ts'
 import type { Input } from '../input/input.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 

@@ -5,7 +5,7 @@
 import { type ListedZone, rrType } from '@kubewire/dns-core'
 import type { CorefileBlock } from '@kubewire/dns-core/corefile'
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
-import type { MountedFiles } from '../input/corefile-input.ts'
+import type { MountedFiles } from '../cluster/corefile.ts'
 import { directiveQueries, domainNameIn, tokenQueries } from './corefile-queries.ts'
 import { printSampleQuery, type SampleQuery } from './sample-query.ts'
 import { zoneQueries } from './zone-queries.ts'

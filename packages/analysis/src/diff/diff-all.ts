@@ -9,7 +9,7 @@
 // lists: `mayAffectAccess` for those that may affect access, and `harmless` for the rest. The report mentions both
 // under `notCompared`, but only `mayAffectAccess` sets `hasUncomparedChanges`.
 
-import type { Corefile } from '../input/corefile-input.ts'
+import type { Corefile } from '../cluster/corefile.ts'
 import { printCountAndNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'

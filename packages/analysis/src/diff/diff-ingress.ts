@@ -3,8 +3,8 @@
 // nginx servers and backends that it derives from the objects. Also called by `diff` in diff-all.ts.
 
 import { keyOf } from '@kubewire/kube-model'
+import { type InferredController, inferMainController } from '../cluster/controllers.ts'
 import { printCountAndNames } from '../input/describe-skipped.ts'
-import { type InferredController, inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { groupRequestChanges } from './access/request-entries.ts'

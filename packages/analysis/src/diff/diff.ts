@@ -2,7 +2,7 @@
 // revisions of a repository's manifests. They compare the DNS records or Service rules that the component derives from
 // the objects. `diff` in diff-all.ts combines them with the Ingress diff.
 
-import type { Corefile } from '../input/corefile-input.ts'
+import type { Corefile } from '../cluster/corefile.ts'
 import { checkNodeName, type ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { buildDiffResult, type DiffResult } from './diff-result.ts'

@@ -3,8 +3,8 @@
 // from a live cluster (`input.isCluster`). With `--probe`, it also makes the real connection.
 
 import { type ClusterSnapshot, type ObjectRef, printRef } from '@kubewire/kube-model'
+import type { Corefile } from '../cluster/corefile.ts'
 import { completenessAdvice, hasAllOfKind } from '../input/completeness.ts'
-import type { Corefile } from '../input/corefile-input.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type PodIndex, podIndex } from '../input/pod-index.ts'

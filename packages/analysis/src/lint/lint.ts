@@ -13,8 +13,8 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
+import { type InferredController, inferControllers } from '../cluster/controllers.ts'
 import { ArgumentError } from '../errors.ts'
-import { type InferredController, inferControllers } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'

@@ -2,9 +2,9 @@
 // hints on why a name does not resolve.
 
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
+import { type Corefile, corefileOf } from '../cluster/corefile.ts'
+import { createClusterDns, plainDnsListener } from '../cluster/dns-server.ts'
 import { createExplainContext } from '../engine/explain-context.ts'
-import { createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
-import { type Corefile, corefileOf } from '../input/corefile-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/connection-end.ts'
 import type { Explained } from './explained.ts'

@@ -4,10 +4,10 @@
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { simulateController } from '@kubewire/nginx-gen/internal'
+import { inferMainController } from '../cluster/controllers.ts'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { explainOtherController } from '../engine/web/other-controller.ts'
 import { ArgumentError } from '../errors.ts'
-import { inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'

@@ -1,8 +1,8 @@
 import { emptySnapshot, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
-import { corefileOf } from '../input/corefile-input.ts'
+import { corefileOf } from '../cluster/corefile.ts'
+import { createClusterDns, plainDnsListener } from '../cluster/dns-server.ts'
 import { externalCnameHints } from './hints/name-hints.ts'
 import { explainLookupResult, simulateLookup } from './simulate-lookup.ts'
 

@@ -9,10 +9,10 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { inferControllerOptions } from '../read/flags/infer-options.ts'
 import type { Model } from '../read/model/model.ts'
+import { findOtherControllerRule } from '../simulate/other-claims.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import { simulateController } from '../simulate/simulate-controller.ts'
 import type { Trace } from '../simulate/trace.ts'
-import { findOtherControllerRule } from './other-claims.ts'
 import { readRequest } from './read-request.ts'
 
 /** A simulated ingress controller. It answers requests as a real one with the same objects would, without a network. */

@@ -4,7 +4,7 @@
 
 import { type Ingress, keyOf, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import type { InferredController } from '../../input/find-controller.ts'
+import type { InferredController } from '../../cluster/controllers.ts'
 import type { DiffSide } from './sides.ts'
 
 /**

@@ -3,8 +3,8 @@
 
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { createClusterDns, forwardLookupZones } from '../../input/cluster-dns.ts'
-import { type Corefile, corefileOf } from '../../input/corefile-input.ts'
+import { type Corefile, corefileOf } from '../../cluster/corefile.ts'
+import { createClusterDns, forwardLookupZones } from '../../cluster/dns-server.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange } from '../report/effect.ts'
 import { k8sGatewayEffects } from './hostname-effects.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { inferMainController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../cluster/controllers.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
 import { configMap, ingress } from '../../testing/objects.ts'

@@ -5,7 +5,7 @@
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
-import type { InferredController } from '../../input/find-controller.ts'
+import type { InferredController } from '../../cluster/controllers.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { effectPerField } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'

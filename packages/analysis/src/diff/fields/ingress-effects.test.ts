@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { inferMainController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../cluster/controllers.ts'
 import { toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
 import { endpointSlice, ingress, service } from '../../testing/objects.ts'

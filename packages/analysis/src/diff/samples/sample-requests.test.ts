@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { inferMainController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../cluster/controllers.ts'
 import { servedRules } from '../../input/served-routes.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'

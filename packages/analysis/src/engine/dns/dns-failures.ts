@@ -4,7 +4,7 @@
 // `zone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
-import { corefileOf } from '../../input/corefile-input.ts'
+import { corefileOf } from '../../cluster/corefile.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { similarServices } from '../../input/similar-services.ts'
 import { isPrivateIp } from '../clients/peers.ts'

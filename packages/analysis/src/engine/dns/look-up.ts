@@ -12,9 +12,9 @@ import {
   refOf,
   snapshotOf,
 } from '@kubewire/kube-model'
+import { corefileOf } from '../../cluster/corefile.ts'
+import { createClusterDns, plainDnsListener } from '../../cluster/dns-server.ts'
 import { InputError } from '../../errors.ts'
-import { createClusterDns, plainDnsListener } from '../../input/cluster-dns.ts'
-import { corefileOf } from '../../input/corefile-input.ts'
 import { buildPodResolverConfig, usesClusterDns } from '../../layers/pod-resolver.ts'
 import { expandSearchList } from '../../layers/search-list.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'

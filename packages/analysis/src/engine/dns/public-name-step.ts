@@ -5,7 +5,7 @@
 // worst: `exactHostRank`, that of a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
 
 import { simulateController } from '@kubewire/nginx-gen/internal'
-import { inferMainController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../cluster/controllers.ts'
 import { vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'

@@ -8,7 +8,7 @@
 import { type Explanation, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model } from '@kubewire/nginx-gen'
 import { type Decision, type RequestBranch, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
-import type { InferredController } from '../../input/find-controller.ts'
+import type { InferredController } from '../../cluster/controllers.ts'
 import { explainHttpOutcome } from '../../layers/http-request.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'

@@ -4,7 +4,7 @@
 // controller that the options or the input describe.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
-import type { InferredController } from '../../input/find-controller.ts'
+import type { InferredController } from '../../cluster/controllers.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { commandArgsOf } from '../../input/pod-ports.ts'
 import { withField } from '../edit.ts'

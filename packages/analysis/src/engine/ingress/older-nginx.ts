@@ -2,9 +2,9 @@
 // snippet annotations that the current defaults reject.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import type { InferredController } from '../../input/find-controller.ts'
+import { controllerWithSettings } from '../../audit/ingress-changes.ts'
+import type { InferredController } from '../../cluster/controllers.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
-import { controllerWithSettings } from '../../versions/ingress-changes.ts'
 import { applicableVersionChanges, detectRunningVersions } from '../../versions/running-version.ts'
 import type { ExplainContext } from '../explain-context.ts'
 

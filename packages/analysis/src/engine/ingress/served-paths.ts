@@ -4,7 +4,7 @@
 
 import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
-import { type InferredController, inferControllers } from '../../input/find-controller.ts'
+import { type InferredController, inferControllers } from '../../cluster/controllers.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
 import { upstreamNameOf } from './ingress-by-nginx.ts'

@@ -4,7 +4,7 @@
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { inferMainController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../cluster/controllers.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'

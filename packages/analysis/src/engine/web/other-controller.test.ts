@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { inferMainController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../cluster/controllers.ts'
 import { toInput } from '../../input/to-input.ts'
 import { app, gateway, ingress, route, routeRuleTo, streamRoute } from '../../testing/objects.ts'
 import { explainOtherController } from './other-controller.ts'

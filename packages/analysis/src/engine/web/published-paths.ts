@@ -2,7 +2,7 @@
 // isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
 // every request.
 import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { inferControllers } from '../../input/find-controller.ts'
+import { inferControllers } from '../../cluster/controllers.ts'
 import { vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, unknownHop } from '../hop.ts'

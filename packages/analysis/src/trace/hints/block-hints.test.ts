@@ -1,7 +1,7 @@
 import { queryOf } from '@kubewire/dns-core'
 import { emptySnapshot } from '@kubewire/kube-model'
 import { expect, test } from 'vitest'
-import { createClusterDns, plainDnsListener } from '../../input/cluster-dns.ts'
+import { createClusterDns, plainDnsListener } from '../../cluster/dns-server.ts'
 import { simulateLookup } from '../simulate-lookup.ts'
 import { serverBlockHints } from './block-hints.ts'
 

@@ -2,9 +2,9 @@
 
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import type { Input } from '../../input/input.ts'
-import { mayHideObjects } from '../../input/input.ts'
-import { vendorObjectForHost, vendorRoutesIn } from '../../input/vendor-objects.ts'
+import type { Input } from '../input/input.ts'
+import { mayHideObjects } from '../input/input.ts'
+import { vendorObjectForHost, vendorRoutesIn } from '../input/vendor-objects.ts'
 
 /**
  * Returns why the simulation is inconclusive, or undefined. There are two reasons:

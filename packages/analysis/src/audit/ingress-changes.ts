@@ -6,11 +6,11 @@
 import { type ConfigMap, type Ingress, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { configMapNamed, strictPathError } from '@kubewire/nginx-gen/internal'
-import { type InferredController, inferMainController } from '../input/find-controller.ts'
+import { type InferredController, inferMainController } from '../cluster/controllers.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { applicableVersionChanges, type RunningVersion } from './running-version.ts'
-import type { VersionChange } from './version-changes.ts'
+import { applicableVersionChanges, type RunningVersion } from '../versions/running-version.ts'
+import type { VersionChange } from '../versions/version-changes.ts'
 
 /**
  * Returns the relevant changes, each with the Ingresses that need its setting. A change that cannot be tested

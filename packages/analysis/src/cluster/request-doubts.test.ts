@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { object } from '../../testing/objects.ts'
-import { findRequestUncertainty } from './request-uncertainty.ts'
+import { object } from '../testing/objects.ts'
+import { findRequestUncertainty } from './request-doubts.ts'
 
 const traefik = object('traefik.io/v1alpha1 IngressRoute', 'r', { routes: [{ match: 'Host(`shop.test`)' }] })
 const skipping = (reason, digest) => ({ objects: [], skipped: [{ name: 'the chart', reason, digest }] })

@@ -12,7 +12,7 @@ import {
 import { serverPlans } from '@kubewire/dns-core/corefile'
 import { type ClusterSnapshot, type Problem, serviceNameLabel } from '@kubewire/kube-model'
 import { ArgumentError, InputError } from '../errors.ts'
-import { type Corefile, createParserEnvironment, type MountedFiles } from './corefile-input.ts'
+import { type Corefile, createParserEnvironment, type MountedFiles } from './corefile.ts'
 
 /** An in-memory DNS server, with the problems found in its Corefile. */
 export interface ClusterDns {

@@ -16,9 +16,9 @@ import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { inferControllerOptions } from '@kubewire/nginx-gen/internal'
-import { isAnalysedKind } from './api-versions.ts'
-import { type IngressOptions, translateInput } from './ingress-input.ts'
-import type { Input } from './input.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
+import { type IngressOptions, translateInput } from '../input/ingress-input.ts'
+import type { Input } from '../input/input.ts'
 
 /** One ingress controller, with its translation of the input. */
 export interface InferredController {
