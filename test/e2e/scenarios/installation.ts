@@ -71,11 +71,9 @@ async function rehearseRelease(shell: Workstation): Promise<void> {
   const networks = [cluster.outside, ...cluster.nodes.map((node) => cluster.networkOf?.(node) ?? [])]
   await withLoopbackRegistry(directory, networks, async () => {
     say('  release')
-    await shell.sh(`${preamble}\n${sections.get('Images')}`)
-    assert.match(
-      await shell.sh(`${preamble}\n${sections.get('Images')}`),
-      /coredns-ts:\S+ for amd64 and arm64 \(was there already/,
-    )
+    const release = `${preamble}\n${sections.get('Images')?.replace('amd64', ownArchitecture)}`
+    await shell.sh(release)
+    assert.match(await shell.sh(release), /coredns-ts:\S+ for \w+ \(was there already/)
     await install(shell, preamble)
     await expectImages(version)
 
@@ -89,17 +87,21 @@ async function rehearseRelease(shell: Workstation): Promise<void> {
     )
 
     say('  rebuild')
+    // The migration guides leave a tag in the values.
+    await shell.sh(`${preamble}
+      helm upgrade coredns-ts "oci://$REGISTRY/charts/coredns-ts" -n kube-system --reuse-values --set image.tag=${version}
+      helm upgrade ingress-ts "oci://$REGISTRY/charts/ingress-ts" -n ingress-ts --reuse-values --set controller.image.tag=${version}`)
+    // Without --arch, the rebuild pushes every archive. A later one must not drop an architecture.
+    assert.match(
+      await shell.sh(`${preamble}\n${sections.get('Get security fixes')}`),
+      /coredns-ts:\S+ for amd64 and arm64/,
+    )
     await assert.rejects(
       shell.sh(`${preamble}
         mkdir -p fewer/images && cd fewer && ln ../images/*-${ownArchitecture}.tar images
         npm run release -- "$REGISTRY" --rebuild`),
       /coredns-ts-\w+\.tar is missing/,
     )
-    // The migration guides leave a tag in the values.
-    await shell.sh(`${preamble}
-      helm upgrade coredns-ts "oci://$REGISTRY/charts/coredns-ts" -n kube-system --reuse-values --set image.tag=${version}
-      helm upgrade ingress-ts "oci://$REGISTRY/charts/ingress-ts" -n ingress-ts --reuse-values --set controller.image.tag=${version}`)
-    await shell.sh(`${preamble}\n${sections.get('Get security fixes')}`)
     await expectImages(`${version}-r1`)
     await expectServicesInEveryFamily(shell)
     await ingressUrl(shell, 'ingress-ts')
