@@ -97,7 +97,9 @@ async function cpuPerGigabyte(pid: number, port: number): Promise<number> {
 /** Microseconds of CPU for a connection with a full handshake. wrk would resume sessions. */
 async function cpuPerTlsConnection(pid: number, port: number): Promise<number> {
   const count = 300
-  const options = { servername: hostname, secureContext: createSecureContext(), rejectUnauthorized: false }
+  // The group sets much of the cost, and the default depends on the server's OpenSSL and openssl.cnf.
+  const secureContext = createSecureContext({ ecdhCurve: 'X25519' })
+  const options = { servername: hostname, secureContext, rejectUnauthorized: false }
   const beforeMs = cpuMs(pid)
   for (let done = 0; done < count; done++) {
     const socket = connect(port, '127.0.0.1', options)
