@@ -1,5 +1,5 @@
 // Chooses the V8 compiler and garbage collector flags that main.ts sets at run time. The container image sets the flags
-// that must be given at launch. docs/development/performance-limits.md has the measurements.
+// that must be given at launch. docs/development/performance-limits.md has the reasons.
 
 /** The properties of the process that determine the flags. */
 export interface V8FlagInputs {
