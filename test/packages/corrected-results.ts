@@ -6,7 +6,7 @@ import * as triggers from '../releases/triggers.ts'
 
 /** A kind of difference that `pnpm against` accepts. */
 export interface CorrectedKind {
-  /** CHANGELOG.md must have these words, unless the kind is open. */
+  /** CHANGELOG.md or docs/upgrading.md must have these words, unless the kind is open. */
   readonly name: string
   /** The releases with the wrong result. With `today` among them, the kind is open. */
   readonly wrongIn: readonly string[]

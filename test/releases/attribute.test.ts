@@ -49,8 +49,12 @@ it('finds the kind of a difference that another trigger hid', async () => {
   expect(found.map(({ kind }) => kind?.name)).toEqual(['foreign', 'blank'])
 })
 
-it('the changelog names every corrected kind', () => {
-  const changelog = readFileSync('CHANGELOG.md', 'utf8').replaceAll(/\s+/g, ' ').toLowerCase()
+it('the changelog or an upgrade step names every corrected kind', () => {
+  const changelog = ['CHANGELOG.md', 'docs/upgrading.md']
+    .map((path) => readFileSync(path, 'utf8'))
+    .join()
+    .replaceAll(/\s+/g, ' ')
+    .toLowerCase()
   const names = correctedKinds.filter(({ wrongIn }) => !wrongIn.includes('today')).map(({ name }) => name.toLowerCase())
   expect(names.filter((name) => !changelog.includes(name))).toEqual([])
 })

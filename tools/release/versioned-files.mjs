@@ -40,5 +40,6 @@ export function withVersion(version, date, read) {
   const [changelog, unreleased] = [read('CHANGELOG.md'), /^## Unreleased$/m]
   if (!unreleased.test(changelog)) throw new Error('expected a section "## Unreleased" in CHANGELOG.md')
   const texts = new Map([...versionPlaces].map(([path, place]) => [path, read(path).replaceAll(place, version)]))
+  texts.set('docs/upgrading.md', read('docs/upgrading.md').replace(unreleased, `## ${version}`))
   return texts.set('CHANGELOG.md', changelog.replace(unreleased, `## ${version} (${date})`))
 }
