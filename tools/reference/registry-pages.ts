@@ -118,28 +118,43 @@ export async function printPluginsPage(root: string): Promise<string | undefined
       'In the examples, the client is a Pod in `shop` at 192.0.2.1. The Service `shop/tea` has the cluster IP 10.96.4.4 and the load balancer 203.0.113.7.',
       'The zone file and the upstream server have `www.example.org` at 192.0.2.80.',
     ].join('\n'),
-    plugins.flatMap(({ name, summary, syntax, properties }) => [
-      `## ${name}`,
-      '',
-      summary,
-      '',
-      '```',
-      `${name} ${syntax}\n${examples[name]?.syntax ?? ''}`.trimEnd(),
-      '```',
-      '',
-      ...(properties === undefined || Object.keys(properties).length === 0
-        ? []
-        : table(
-            ['property', 'effect'],
-            Object.entries(properties).map(([property, spec]) => [
-              `\`${`${property} ${spec.syntax}`.trimEnd()}\``,
-              spec.summary,
-            ]),
-          )),
-      ...exampleLines(examples[name] ?? {}, printExample),
-    ]),
+    plugins
+      .flatMap(({ name, summary, syntax, properties }) => [
+        `## ${name}`,
+        '',
+        summary,
+        '',
+        '```',
+        `${name} ${syntax}\n${examples[name]?.syntax ?? ''}`.trimEnd(),
+        '```',
+        '',
+        ...(properties === undefined || Object.keys(properties).length === 0
+          ? []
+          : table(
+              ['property', 'effect'],
+              Object.entries(properties).map(([property, spec]) => [
+                `\`${`${property} ${spec.syntax}`.trimEnd()}\``,
+                spec.summary,
+              ]),
+            )),
+        ...exampleLines(examples[name] ?? {}, printExample),
+      ])
+      .concat(importSection),
   )
 }
+
+const importSection = [
+  '## import',
+  '',
+  'Not a plugin: the parser replaces this line with the files that match a pattern, or with a snippet that `(NAME) { … }` defines.',
+  "It may stand outside a server block, inside one, or between a plugin's braces. A relative pattern starts at the Corefile's directory.",
+  '',
+  '```',
+  'import PATTERN',
+  'import NAME',
+  '```',
+  '',
+]
 
 function exampleLines(example: ShownExample, printExample: (example: ShownExample) => string): readonly string[] {
   const [query, result] = example.answers ?? []
