@@ -147,7 +147,7 @@ const importSection = [
   '## import',
   '',
   'Not a plugin: the parser replaces this line with the files that match a pattern, or with a snippet that `(NAME) { … }` defines.',
-  "It may stand outside a server block, inside one, or between a plugin's braces. A relative pattern starts at the Corefile's directory.",
+  "It may stand outside a server block, inside one, or between a plugin's braces. A relative pattern starts at the importing file's directory.",
   '',
   '```',
   'import PATTERN',
