@@ -2,10 +2,11 @@
 // in place of the machine's nginx, in a mount namespace of their own. Plain Node without dependencies.
 
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { machine } from 'node:os'
 import { join } from 'node:path'
 import { systemPackages } from './system-packages.mjs'
+import { unpackPackages } from './unpack-packages.mjs'
 import { cache } from './upstream-programs.mjs'
 
 /** Debian testing, by its name, so that it keeps nginx 1.30 when it is released. */
@@ -27,8 +28,8 @@ export function provideNewerNginx() {
   const partial = `${directory}.partial`
   try {
     rmSync(partial, { recursive: true, force: true })
-    for (const file of download(join(partial, 'apt'))) execFileSync('dpkg-deb', ['--extract', file, partial])
-    rmSync(join(partial, 'apt'), { recursive: true })
+    const packages = [...systemPackages.keys()].filter((name) => /nginx|^lua-/.test(name))
+    unpackPackages(partial, { release, packages })
     symlinkSync('usr/lib/nginx/modules', join(partial, 'modules'))
     useOwnLibraries(partial)
     renameSync(partial, directory)
@@ -45,35 +46,6 @@ export function provideNewerNginx() {
 export function withNewerNginx(command) {
   const mounts = [`mount --bind "$0" ${mountPoint}`, ...replaced.map((path) => `mount --bind "$0/${path}" /${path}`)]
   return ['unshare', '--mount', 'sh', '-ec', `${mounts.join('; ')}; nginx -v; exec "$@"`, directory, ...command]
-}
-
-/** apt keeps its state in `state`, where no package counts as installed, so it also fetches the C library. */
-function download(state) {
-  for (const path of ['lists/partial', 'archives/partial', 'parts']) mkdirSync(join(state, path), { recursive: true })
-  const targets = execFileSync('apt-get', ['indextargets', '--no-release-info', '--format', '$(REPO_URI)'])
-  const mirror = String(targets)
-    .split('\n')
-    .find((uri) => uri.endsWith('/debian/'))
-  if (mirror === undefined) throw new Error('apt has no Debian mirror')
-  const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg'
-  writeFileSync(join(state, 'sources.list'), `deb [signed-by=${keyring}] ${mirror} ${release} main\n`)
-  writeFileSync(join(state, 'status'), '')
-  const options = [
-    `Dir::Etc::sourcelist=${state}/sources.list`,
-    `Dir::Etc::sourceparts=${state}/parts`,
-    `Dir::State::lists=${state}/lists`,
-    `Dir::State::status=${state}/status`,
-    `Dir::Cache=${state}`,
-    'Acquire::Languages=none',
-    'Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false',
-  ].flatMap((option) => ['-o', option])
-  const packages = [...systemPackages.keys()].filter((name) => /nginx|^lua-/.test(name))
-  execFileSync('apt-get', ['-qq', ...options, 'update'], { stdio: 'pipe' })
-  execFileSync('apt-get', ['-qq', ...options, '--download-only', '--no-install-recommends', 'install', ...packages], {
-    stdio: 'pipe',
-  })
-  const archives = join(state, 'archives')
-  return readdirSync(archives).flatMap((name) => (name.endsWith('.deb') ? join(archives, name) : []))
 }
 
 /** Started through the loader instead, nginx could not set its process title, which the controller reads. */
