@@ -125,8 +125,10 @@ function simulateHttp(
     values: new Map(matched.captures),
     unknown: new Set(),
     uncertainty: { parts: [], variables: new Map(), reads: [] },
+    levels: () => run.levels,
   }
-  return runPhases({ state, http, server, steps, options, location: [], levels: [http, server.children] })
+  const run: SimulationRun = { state, http, server, steps, options, location: [], levels: [http, server.children] }
+  return runPhases(run)
 }
 
 /** The state of one simulation. */

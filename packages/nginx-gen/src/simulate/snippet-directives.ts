@@ -31,15 +31,16 @@ const simulated =
   names(`absolute_redirect add_header alias allow auth_basic auth_basic_user_file auth_request break deny
   error_page fastcgi_pass geo grpc_pass grpc_set_header if internal listen map merge_slashes more_clear_headers
   more_set_headers port_in_redirect proxy_method proxy_pass proxy_set_header recursive_error_pages return rewrite root
-  satisfy server server_name server_name_in_redirect set ssl_reject_handshake stub_status`)
+  satisfy server server_name server_name_in_redirect set ssl_reject_handshake stub_status valid_referers`)
 
 /** These set variables, which leave undecided whatever reads them. */
-const variableSources = names(`auth_request_set geoip* js_set js_var perl_set secure_link* split_clients valid_referers
+const variableSources = names(`auth_request_set geoip* js_set js_var perl_set secure_link* split_clients
   ancient_browser* modern_browser*`)
 
 const withoutEffect = [
   // Logging, tracing and mirroring.
   names('*_log log_* open_log_file_cache uninitialized_variable_warn opentelemetry* opentracing* otel_* mirror*'),
+  names('datadog* instana_* jaeger_* zipkin_*'),
   // Rate limits and ModSecurity are assumed to admit the request.
   names('limit_conn* limit_rate* limit_req* modsecurity*'),
   // Connections, buffers and timeouts.
@@ -85,6 +86,8 @@ const luaHook = (stage: SnippetStage, ...otherwise: readonly ResultPart[]): Unsi
 /** These take precedence over the lists above. */
 const unsimulated: readonly (readonly [RegExp, UnsimulatedDirective])[] = [
   [names('include'), outcomeIf('entry', (node) => !isStandardInclude(node))],
+  // Datadog's module also has a web application firewall.
+  [names('datadog_appsec_enabled'), outcomeIf('access', ({ args }) => args[0] === 'on')],
   [names('location'), outcomeIf('entry', hasUnsupportedRegex)],
   [names('limit_except'), outcomeIf('entry', limitsMethod)],
   [names('ssl_verify_client'), outcomeIf('entry', ({ args }, { scheme }) => scheme === 'https' && args[0] === 'on')],

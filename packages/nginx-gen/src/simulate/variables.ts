@@ -8,8 +8,9 @@ import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { captureGroupNames } from '../language/syntax/snippet.ts'
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { parseAddressRange } from './address.ts'
+import { invalidReferer } from './referer.ts'
 import { type FullRequest, normalizeHostHeader } from './request.ts'
-import { nodesNamed, type SourceNode } from './source-tree.ts'
+import { effectiveDirectives, nodesNamed, type SourceNode } from './source-tree.ts'
 import type { UndecidedPart } from './trace.ts'
 
 /** The mutable state of one simulated request. */
@@ -38,6 +39,8 @@ export interface RequestState {
    * without a reload. They are checked after those in nginx.conf.
    */
   routeRules?: readonly SourceNode[]
+  /** For the simulator's own use: the directives of each block that the request is in, outermost first. */
+  readonly levels?: () => readonly (readonly SourceNode[])[]
   /** For the simulator's own use. */
   readonly uncertainty?: {
     readonly parts: UndecidedPart[]
@@ -102,6 +105,7 @@ function builtInValue(name: string, state: RequestState): string | undefined {
   const { request } = state
   const simple = Object.hasOwn(fixedNameVariables, name) ? fixedNameVariables[name] : undefined
   if (simple !== undefined) return simple(state)
+  if (name.startsWith('ssl_') && request.scheme === 'http') return ''
   if (name.startsWith('http_')) return request.headers.get(name.slice('http_'.length).replaceAll('_', '-')) ?? ''
   if (name.startsWith('arg_')) return queryParameter(name.slice('arg_'.length), state.args)
   if (name.startsWith('cookie_')) return cookieValue(name.slice('cookie_'.length), request.headers.get('cookie') ?? '')
@@ -119,10 +123,13 @@ const fixedNameVariables: { readonly [name: string]: (state: RequestState) => st
   binary_remote_addr: (state) => state.request.clientAddress,
   content_length: (state) => state.request.headers.get('content-length') ?? '',
   content_type: (state) => state.request.headers.get('content-type') ?? '',
+  document_root: documentRoot,
   document_uri: (state) => state.uri,
   host: (state) => normalizeHostHeader(state.request.host) || state.serverName,
+  http2: (state) => (state.request.scheme === 'http' ? '' : undefined),
   hostname: () => 'nginx',
   https: (state) => (state.request.scheme === 'https' ? 'on' : ''),
+  invalid_referer: ({ levels, request }) => levels && invalidReferer(levels(), request),
   is_args: (state) => (state.args === '' ? '' : '?'),
   proxy_host: () => '',
   proxy_add_x_forwarded_for: (state) =>
@@ -137,6 +144,7 @@ const fixedNameVariables: { readonly [name: string]: (state: RequestState) => st
   remote_port: () => '40000',
   remote_user: (state) => (state.request.headers.has('authorization') ? undefined : ''),
   request: (state) => `${state.request.method} ${state.request.target} HTTP/1.1`,
+  request_filename: (state) => documentRoot(state)?.concat(state.uri),
   request_method: (state) => state.request.method,
   request_uri: (state) => state.request.target,
   scheme: (state) => state.request.scheme,
@@ -149,6 +157,14 @@ const fixedNameVariables: { readonly [name: string]: (state: RequestState) => st
   ssl_client_escaped_cert: () => '',
   ssl_server_name: (state) => (state.request.scheme === 'https' ? normalizeHostHeader(state.request.host) : ''),
   uri: (state) => state.uri,
+}
+
+/** Returns the effective `root`, by default that of ingress-nginx's image. `alias` is not simulated. */
+function documentRoot(state: RequestState): string | undefined {
+  const levels = state.levels?.()
+  if (levels === undefined || effectiveDirectives(levels, 'alias').length > 0) return undefined
+  const root = effectiveDirectives(levels, 'root')[0]?.args[0] ?? '/usr/local/nginx/html'
+  return root.startsWith('/') && !root.includes('$') ? root.replace(/\/$/, '') : undefined
 }
 
 function queryParameter(name: string, args: string): string {
