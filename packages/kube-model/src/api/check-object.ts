@@ -10,7 +10,7 @@ import { setServiceDefaults } from './service-defaults.ts'
 import { validateConfigMap, validateSecret } from './validate-data.ts'
 import { validateIngress, validateIngressClass } from './validate-ingress.ts'
 import { dnsLabelProblem, subdomainProblem, validateMeta } from './validate-meta.ts'
-import { validateNetworkPolicyPorts } from './validate-policy.ts'
+import { validateNetworkPolicy } from './validate-policy.ts'
 import { validateService } from './validate-service.ts'
 import { validateEndpointSlice } from './validate-slice.ts'
 
@@ -23,7 +23,7 @@ export interface ObjectFault {
 }
 
 /**
- * Validates a Service, EndpointSlice or Ingress, or the ports of a NetworkPolicy, as the API server does. The object
+ * Validates a Service, EndpointSlice, Ingress or NetworkPolicy as the API server does. The object
  * must have passed `checkShape`, which checks the types of its fields. Other kinds yield no errors.
  */
 export function checkObject(object: KubeObject): readonly ObjectFault[] {
@@ -51,7 +51,7 @@ const validators: ReadonlyMap<string, KindValidator> = new Map<string, KindValid
   ['EndpointSlice', { validate: validateSliceManifest }],
   ['Ingress', { validate: validateIngressManifest }],
   ['IngressClass', { validate: validateIngressClass, isAdvisory: true }],
-  ['NetworkPolicy', { validate: validateNetworkPolicyPorts }],
+  ['NetworkPolicy', { validate: validateNetworkPolicy }],
   ['Secret', { validate: validateSecretManifest, isAdvisory: true }],
   ['Service', { validate: validateServiceManifest }],
 ])

@@ -41,6 +41,6 @@ export {
   validateMeta,
   validateMetaUpdate,
 } from './validate-meta.ts'
-export { validateNetworkPolicyPorts } from './validate-policy.ts'
+export { validateNetworkPolicy } from './validate-policy.ts'
 export { validateService, validateServiceStatus } from './validate-service.ts'
 export { setEndpointSliceDefaults, specialAddressProblem, validateEndpointSlice } from './validate-slice.ts'

@@ -37,9 +37,12 @@ export function validationProblems({ object, positionOf }: ManifestObject): read
     severity: 'warning',
   })
   const { faults, isAdvisory } = validateByKind(object.kind === 'Secret' ? withApiDefaults(object) : object)
+  const mayHavePlaceholders = isAdvisory || object.kind === 'NetworkPolicy'
   return [
     ...metadataErrors(object).map(refusal),
-    ...(isAdvisory ? faults.filter((fault) => !isAboutPlaceholder(object, fault)).map(warning) : faults.map(refusal)),
+    ...faults
+      .filter((fault) => !(mayHavePlaceholders && isAboutPlaceholder(object, fault)))
+      .map(isAdvisory ? warning : refusal),
     ...selectorErrors(object).map(refusal),
   ]
 }

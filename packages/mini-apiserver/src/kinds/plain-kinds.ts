@@ -1,7 +1,7 @@
 // Defines the kinds that are stored and served with little or no validation or behaviour. They exist so that the
 // manifests of a whole cluster load unchanged.
 
-import { pathSegmentProblem, validateNetworkPolicyPorts } from '@kubewire/kube-model/internal/api'
+import { pathSegmentProblem, validateNetworkPolicy } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, defineKind } from './define-kind.ts'
 
 // RBAC names, such as `system:node`, need not be DNS subdomains. They only have to be valid as a URL path segment.
@@ -82,7 +82,7 @@ export const storeOnlyKinds: readonly ApiKind[] = [
     plural: 'networkpolicies',
     shortNames: ['netpol'],
     goTypeName: 'networking.NetworkPolicy',
-    strategy: { validate: validateNetworkPolicyPorts },
+    strategy: { validate: validateNetworkPolicy },
     hasGeneration: true,
   }),
   defineKind({
