@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { fieldsOf, listOf, stringsOf, type UnvalidatedFields } from './fields.ts'
-import { readFileText } from './read-file.ts'
+import { isDirectory, readFileText } from './read-file.ts'
 
 /** A parsed kustomization file. */
 export interface Kustomization {
@@ -26,7 +26,7 @@ export interface Kustomization {
 export function findKustomizationFile(directory: string): string | undefined {
   return ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
     .map((name) => join(directory, name))
-    .find(existsSync)
+    .find((path) => existsSync(path) && !isDirectory(path))
 }
 
 /** Reports whether `path` is `directory` or is below it. */
