@@ -28,6 +28,15 @@ it.each([
   expect(faultsOf({ ...released, [path]: source })).toHaveLength(count)
 })
 
+it.each([
+  ['packages/analysis/src/lint/a.ts', 1],
+  ['packages/testing/src/a.ts', 1],
+  ['apps/kubewire/src/a.ts', 1],
+  ['packages/analysis/src/cluster/a.ts', 0],
+])("inferring a controller's options in %s gives %i faults", (path, count) => {
+  expect(faultsOf({ [path]: "import { inferControllerOptions } from '@kubewire/nginx-gen'" })).toHaveLength(count)
+})
+
 describe('an import that breaks the table is found', () => {
   it.each([
     [

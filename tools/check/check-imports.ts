@@ -31,7 +31,7 @@ export function checkImports(tree: SourceTree): readonly string[] {
       const fault = faultOf(path, one, tree)
       if (fault !== undefined) faults.push(`${path}:${one.line}: ${fault}`)
     }
-    faults.push(...impureCalls(path, source), ...legacyUses(path, source, legacyNames))
+    faults.push(...impureCalls(path, source), ...legacyUses(path, source, legacyNames), ...ownInference(path, source))
   }
   for (const cycle of findCycles(edges)) faults.push(`${cycle[0]}:1: cycle of imports: ${cycle.join(' → ')}`)
   const cycles = levels.flatMap((level) => findCycles(directoryEdges(edges, level)))
@@ -146,6 +146,20 @@ function legacyUses(path: string, source: string, names: ReadonlySet<string>): r
       : from.includes('/legacy/')
     const line = source.slice(0, found.index).split('\n').length
     return isLegacy ? `${path}:${line}: ${from}: deprecated code of legacy/ is only for users of a release` : []
+  })
+}
+
+/** The functions that infer a cluster's settings from its objects. */
+const inference = /\b(?:inferController|inferControllerOptions|ingressOf|resolveCorefile|resolveNetworks)\b/
+
+/** The offline tools get their settings from `resolveCluster`, so that they cannot disagree. */
+function ownInference(path: string, source: string): readonly string[] {
+  const isTool = /^(?:packages\/(?:analysis|manifests|testing)|apps\/kubewire)\/src\//.test(path)
+  if (!isTool || path.startsWith('packages/analysis/src/cluster/') || /\.test(-d)?\.ts$/.test(path)) return []
+  return [...source.matchAll(/^(?:import|export) \{[^}]*\} from /gm)].flatMap((found) => {
+    const name = inference.exec(found[0])?.[0]
+    const line = source.slice(0, found.index).split('\n').length
+    return name ? `${path}:${line}: ${name} belongs in analysis/src/cluster/ alone; use resolveCluster` : []
   })
 }
 

@@ -9,10 +9,10 @@ export {
   proxyConfigurationsInText,
 } from './audit/audit-ipvs.ts'
 export { auditVersions } from './audit/audit-versions.ts'
-export { inferControllers, inferMainController } from './cluster/controllers.ts'
-export { corefileOf } from './cluster/corefile.ts'
 export { type ClusterDns, createClusterDns, forwardLookupZones, plainDnsListener } from './cluster/dns-server.ts'
-export { findRequestUncertainty } from './cluster/request-doubts.ts'
+export type { KnownObjects } from './cluster/doubt.ts'
+export { whyUndecided } from './cluster/doubt.ts'
+export { type ClusterSettings, resolveCluster, type SimulatedCluster } from './cluster/resolve-cluster.ts'
 export { compareDns, type DnsCompareIo } from './compare/compare-dns.ts'
 export { compareIngress } from './compare/compare-ingress.ts'
 export { compareProxy } from './compare/compare-proxy.ts'
@@ -34,7 +34,6 @@ export { type ChangedValues, compareDigests, titledListLines } from './diff/unco
 export { describeEditedRanges } from './diff/uncompared/edited-ranges.ts'
 export { canSuggestAsHarmless } from './diff/uncompared/may-be-harmless.ts'
 export { describeUnrenderedChanges } from './diff/uncompared/uncompared.ts'
-export { isK8sGatewayNxdomain } from './engine/dns/dns-failures.ts'
 export { furtherFailures, routedServices } from './engine/hop.ts'
 export { createServedPathLister, type ServedPath } from './engine/ingress/served-paths.ts'
 export {
@@ -96,7 +95,10 @@ export {
   printScenarioResults,
   type ScenarioFileResult,
 } from './report/print-cases.ts'
-export { buildScenarioCluster } from './scenarios/fill-cluster.ts'
+export { resolveFlowScenario } from './scenarios/flow-scenario.ts'
+export { runQueryScenario } from './scenarios/query-scenario.ts'
+export { resolveRequestScenario } from './scenarios/request-scenario.ts'
+export { applyDoubts, changedInput } from './scenarios/stages.ts'
 export { printConnections } from './snapshots/print-connections.ts'
 export { printRoutes } from './snapshots/print-routes.ts'
 export { explainGateway, printMatch } from './trace/explain-gateway.ts'

@@ -32,3 +32,12 @@ export function memoizeByIdentityAndInput<K extends object, T, V>(
     return value
   }
 }
+
+/** Returns a function that calls `compute` on first use. */
+export function once<T>(compute: () => T): () => T {
+  let result: { readonly value: T } | undefined
+  return () => {
+    result ??= { value: compute() }
+    return result.value
+  }
+}

@@ -37,6 +37,7 @@ export { readHostClaimants, translateCluster } from './generate/translate-cluste
 export { coreRulesDifferenceFor } from './language/values/core-rules.ts'
 export { bytesOf } from './language/values/values.ts'
 export { evaluateAddressLists } from './read/annotations/address-lists.ts'
+export { substituteBackendPrefix } from './read/annotations/default-backend.ts'
 export { gatewayEquivalentOf } from './read/annotations/registry.ts'
 export { type HostClaim, type HostClaimant, listHostClaims } from './read/claims/claims.ts'
 export { matchesHost } from './read/claims/name-pattern.ts'
@@ -48,6 +49,7 @@ export { whyDestinationForbidden } from './read/destinations/policy.ts'
 export { type DestinationQuery, parseDestinationName } from './read/destinations/query-name.ts'
 export { expandWithSearchList, parseSearchList, type SearchList } from './read/destinations/search-list.ts'
 export { configMapNamed, controllerConfigMaps } from './read/flags/controller-config-map.ts'
+export { argsOfControllerOptions } from './read/flags/from-flags.ts'
 export { inferControllerOptions } from './read/flags/infer-options.ts'
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { proxyingOf } from './read/translate/route-features.ts'
@@ -55,6 +57,7 @@ export { compareIngresses } from './read/translate/select.ts'
 export { type Decision, decideRequest, isBuiltInBackend } from './simulate/decide.ts'
 export { isTakenByTlsPassthrough } from './simulate/gateway-listener.ts'
 export { effectiveArgument, equivalentServerBlock } from './simulate/host-block.ts'
+export { findOtherControllerRule } from './simulate/other-claims.ts'
 export {
   type ControllerSimulation,
   type RequestBranch,
@@ -63,3 +66,4 @@ export {
 } from './simulate/simulate-controller.ts'
 export { effectiveDirectives, httpDirectives } from './simulate/source-tree.ts'
 export { findUndecided, printUndecided } from './simulate/undecided.ts'
+export { ingressUnderTest } from './testing/ingress-of.ts'

@@ -3,21 +3,21 @@
 
 import { type ExplainOptions, type IngressOptions, type Input, InputError } from '@kubewire/analysis'
 import {
-  corefileOf,
-  inferMainController,
   isAnalysedKind,
   isUnreadableInput,
   otherCreationOrders,
   printConnections,
   printRoutes,
+  resolveCluster,
+  whyUndecided,
 } from '@kubewire/analysis/internal'
 import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import type { PacketSetup } from '@kubewire/iptables-gen/testing'
 import { type KubeObject, type ObjectSource, printProblem, sortedObjects } from '@kubewire/kube-model'
 import { memoizeByIdentity, withoutUndefined } from '@kubewire/kube-model/internal'
 import { controllerOptionsIn } from '@kubewire/manifests/internal'
-import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
-import { dnsResultUncertainty, httpResultUncertainty } from './doubts.ts'
+import { ingressUnderTest } from '@kubewire/nginx-gen/internal'
+import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
 import { readManifestSource } from './read-source.ts'
 import { printRules, printServerBlocks, printZones } from './snapshots.ts'
 
@@ -137,32 +137,39 @@ function buildClusterUnderTest(loadedInput: Input, options: LoadOptions): Cluste
   const node = selectNode(input, options)
   // `isAnalysedKind` keeps the kinds that are simulated. It checks the API group too, so a Knative Service is dropped.
   const objects = input.objects.filter(isAnalysedKind)
-  const { corefile = corefileOf(input.snapshot).text } = options
-  const controllerOf = createControllerFactory(input, options)
-  const controller = controllerOf(input)
   const isComplete = options.isComplete === true
+  const settings = {
+    isComplete,
+    ingress: options.ingress ?? {},
+    corefile: options.corefile === undefined ? undefined : { text: options.corefile, fileName: 'Corefile' },
+  }
+  const cluster = resolveCluster(input, settings)
+  const { doubts } = cluster
+  const { text: corefile, files = {} } = cluster.dns().corefile
+  const controllerOf = memoizeByIdentity((variant: Input): IngressUnderTest => {
+    const { snapshot, translation } = resolveCluster(variant, settings).controller()
+    return ingressUnderTest(snapshot, translation.value, [...translation.problems, ...variant.problems])
+  })
+  const controller = controllerOf(input)
   return {
-    ...dnsOf(objects, { corefile }),
+    ...dnsOf(objects, { corefile, files }),
     ...controller,
     // The oldest object wins a routing conflict, but manifests have no creation time. This gives a controller for each
     // other creation order that could matter for the host, and `toServe` throws if their results differ.
     inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(controllerOf),
-    // `doubt` (for HTTP) and `doubtAbout` (for DNS) return a reason if the manifests do not determine the result, for
-    // example because they lack a Service's Pods. The matcher then throws.
-    doubt: (request, trace, isServed) => httpResultUncertainty(input, options, controller, request, trace, isServed),
-    doubtAbout: (query, assertion) => dnsResultUncertainty(input, corefile, isComplete, query, assertion),
+    doubt: (request) => whyUndecided(doubts.request(request)),
+    whyUndecided: (request) => whyUndecided(doubts.request(request), true),
+    doubtAbout: async (question, assertion) =>
+      whyUndecided(await doubts.query({ question, namesObject: assertion?.namesObject }), assertion?.isMet),
+    doubtAboutPacket: (packet, isMet) => whyUndecided(doubts.packet(packet), isMet),
     input,
     objects,
     node,
     ...(options.podCidr !== undefined && { podCidr: options.podCidr }),
     isComplete,
-    explainOptions: {
-      isComplete,
-      ingress: options.ingress ?? {},
-      corefile: options.corefile === undefined ? undefined : { text: corefile, fileName: 'Corefile' },
-    },
+    explainOptions: settings,
     rules: ({ family = 4 } = {}) => printRules(input, node, family),
-    zone: () => printZones(input, corefile),
+    zone: () => printZones(cluster),
     routes: () => printRoutes(input, options.ingress),
     connections: () => printConnections(input, { isComplete }),
     nginxConfig: ({ host } = {}) => printServerBlocks(controller.model, host),
@@ -184,20 +191,4 @@ function selectNode({ snapshot }: Input, options: LoadOptions): string {
   if (nodes.length > 0 && !nodes.includes(node))
     throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
   return node
-}
-
-/**
- * Returns a function that builds the simulated ingress controller, once for each argument. The argument is `input`, or
- * a copy of it whose objects have other creation times.
- */
-function createControllerFactory(input: Input, options: LoadOptions): (variant: Input) => IngressUnderTest {
-  // If the test names an ingress class, the simulation assumes that no other ingress controller serves the same hosts.
-  const isClassGiven = options.ingress?.ingressClass !== undefined
-  return memoizeByIdentity((variant: Input) =>
-    ingressOf(
-      variant.objects.filter(isAnalysedKind),
-      inferMainController(input, options.ingress).options,
-      isClassGiven,
-    ),
-  )
 }

@@ -5,7 +5,13 @@
 // `input.snapshot` is unrelated to snapshot tests: it holds the cluster's objects, indexed by kind and name.
 
 import { ArgumentError, type Input } from '@kubewire/analysis'
-import { createClusterDns, forwardLookupZones, isAnalysedKind, proxyOptionsOf } from '@kubewire/analysis/internal'
+import {
+  createClusterDns,
+  forwardLookupZones,
+  isAnalysedKind,
+  proxyOptionsOf,
+  type SimulatedCluster,
+} from '@kubewire/analysis/internal'
 import { printZone } from '@kubewire/dns-core'
 import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
 import { type IpFamily, keyOf } from '@kubewire/kube-model'
@@ -23,10 +29,10 @@ export function printRules(input: Input, node: string, family: IpFamily): string
  * Returns the cluster's zone files, without the reverse zones. The SOA serial number is a timestamp, so it is replaced
  * by `<serial>`.
  */
-export function printZones(input: Input, corefile: string): string {
+export function printZones({ input, dns }: SimulatedCluster): string {
   const { snapshot } = input
   // The zones are read from a temporary in-process DNS server.
-  const { server } = createClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
+  const { server } = createClusterDns(snapshot, dns().corefile)
   try {
     const text = forwardLookupZones(server).map(printZone).join('\n')
     return replaceAssumedAddresses(text.replaceAll(/(\sSOA\s+\S+\s+\S+\s+)\d+/g, '$1<serial>'), input)

@@ -12,7 +12,7 @@ import { controllerOptionsIn, type Environment } from '@kubewire/manifests/inter
 import type { ConnectionsCase } from './schemas/connections.ts'
 
 /**
- * Returns one result per assertion. The cluster consists of `manifests` and the objects under the file's `cluster` key.
+ * Returns one result per assertion. `manifests` already includes the objects under the file's `cluster` key.
  * `complete` declares that these are the whole cluster, so an object that is not among them does not exist.
  *
  * @param environment - the scenario's entry in kubewire.yaml, which supplies the ingress controller's options and the
@@ -28,10 +28,7 @@ export async function runConnections(
     isComplete: complete ?? environment?.complete ?? false,
     ...(environment && { ingress: controllerOptionsIn(environment) }),
   }
-  const source =
-    manifests !== undefined && inlineObjects.length === 0
-      ? manifests
-      : [...(manifests?.objects ?? []), ...inlineObjects]
+  const source = manifests ?? inlineObjects
   const results: ProbeResult[] = []
   for (const [index, connection] of connections.entries()) {
     const { verdict, cause, backend } = connection.expect

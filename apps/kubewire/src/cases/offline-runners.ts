@@ -2,16 +2,33 @@
 // a YAML file with assertions about a cluster, and a "probe" is the result of one. Assertions that need a running
 // daemon are reported as skipped.
 
+import {
+  applyDoubts,
+  type KnownObjects,
+  resolveFlowScenario,
+  resolveRequestScenario,
+} from '@kubewire/analysis/internal'
 import { configureCase, createLibraryDriver, runProxyCase } from '@kubewire/iptables-gen/cases'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
-import { isMapping } from '@kubewire/manifests/internal'
+import { controllerOptionsIn, type Environment, isMapping } from '@kubewire/manifests/internal'
 import { type CertificateSpec, type KeyPair, runIngressCase } from '@kubewire/nginx-gen/cases'
 import { parse } from 'valibot'
 import { hasContent } from './schemas/common.ts'
 import { ingressSchema } from './schemas/ingress.ts'
 import { proxySchema } from './schemas/proxy.ts'
 
-export async function runProxyScenario(file: CaseFile): Promise<readonly ProbeResult[]> {
+/** What a scenario runs against. */
+export interface ScenarioContext {
+  /** The objects of its manifests or environment, with those of `cluster` applied. Absent if it has only `cluster`. */
+  readonly manifests: KnownObjects | undefined
+  readonly environment: Environment | undefined
+  readonly onNote: (note: string) => void
+}
+
+export async function runProxyScenario(
+  file: CaseFile,
+  { manifests }: ScenarioContext,
+): Promise<readonly ProbeResult[]> {
   const data = parse(proxySchema, file.data)
   // `restoreContains` and `restoreLacks` assert on the text that a running kube-proxy sends to iptables-restore.
   const skippedProbes: ProbeResult[] = []
@@ -20,21 +37,16 @@ export async function runProxyScenario(file: CaseFile): Promise<readonly ProbeRe
       skippedProbes.push(skippedResult(`steps[${index}] restoreContains and restoreLacks`, 'need a running kube-proxy'))
   // The driver applies the scenario's changes and evaluates its packets. `configureCase` parses its `config`.
   const inMemoryDriver = createLibraryDriver(configureCase)
-  return [...(await runProxyCase(inMemoryDriver, data)), ...skippedProbes]
+  const resolved = resolveFlowScenario(data, manifests)
+  return [...applyDoubts(await runProxyCase(inMemoryDriver, resolved.scenario), resolved), ...skippedProbes]
 }
 
-export async function runIngressScenario(file: CaseFile): Promise<readonly ProbeResult[]> {
-  const {
-    certificates = [],
-    admission,
-    requests,
-    steps = [],
-    config,
-    metrics,
-    status,
-    flagErrors,
-    safety,
-  } = parse(ingressSchema, file.data)
+export async function runIngressScenario(
+  file: CaseFile,
+  { manifests, environment }: ScenarioContext,
+): Promise<readonly ProbeResult[]> {
+  const data = parse(ingressSchema, file.data)
+  const { certificates = [], admission, requests, steps = [], config, metrics, status, flagErrors, safety } = data
   // Return no results for a file without assertions. `runIngressCase` adds a check that the generated nginx.conf
   // parses, and that check alone would let such a file pass.
   const stepAssertions = steps.map((step) => [step.requests, step.reload])
@@ -47,7 +59,23 @@ export async function runIngressScenario(file: CaseFile): Promise<readonly Probe
     : []
   // Simulate the requests against the Lua routing table, instead of one server block per host.
   const dynamicRouting = 'data'
-  return [...runIngressCase(file, await makeKeyPairs(certificates), dynamicRouting), ...skippedProbes]
+  const resolved = resolveRequestScenario(
+    { ...data, flags: [...controllerFlagsOf(environment), ...(data.flags ?? [])] },
+    manifests,
+  )
+  const results = runIngressCase(
+    { ...file, data: { ...resolved.scenario } },
+    await makeKeyPairs(certificates),
+    dynamicRouting,
+  )
+  return [...applyDoubts(results, resolved), ...skippedProbes]
+}
+
+function controllerFlagsOf(environment: Environment | undefined): readonly string[] {
+  // The environment's `controller.config` is among its objects, as the ConfigMap that these options name.
+  const configmap = environment && controllerOptionsIn(environment).configMap
+  const flags = { ...environment?.controller?.flags, ...(configmap && { configmap }) }
+  return Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
 }
 
 const skippedResult = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })

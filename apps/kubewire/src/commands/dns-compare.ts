@@ -31,7 +31,7 @@ export const command: CliCommand = defineCommand({
     const server = parseServerFlag(values.server)
     if (values.rate < 1) throw new UsageError(`expected --rate of 1 or more, found ${values.rate}`)
     const input = await readInput(values, output)
-    const corefile = await readCorefileWithPlugins(input.snapshot, values, output)
+    const corefile = await readCorefileWithPlugins(input, values, output)
     let isFirstRead = true
     // `compareDns` repeats the queries whose answers differ, and calls `read` before each round. The first call reuses
     // the input read above. Later calls read a live cluster again, because its objects may have changed, and suppress

@@ -41,7 +41,7 @@ export const command: CliCommand = defineCommand({
       ...values,
       name,
       type,
-      corefile: await readCorefileWithPlugins(input.snapshot, values, output),
+      corefile: await readCorefileWithPlugins(input, values, output),
     })
     writeStderrLines(output, notes)
     return reportTraceAndProblems(output, values.output, explanation, problems)

@@ -23,7 +23,7 @@ export const command: CliCommand = defineCommand({
   run: async ({ values, output }) => {
     const input = await readInput(values, output)
     // `server` is an in-memory DNS server that holds the records of the input's objects.
-    const { server, problems } = await startDnsSimulation(input.snapshot, values, output)
+    const { server, problems } = await startDnsSimulation(input, values, output)
     const zones = forwardLookupZones(server)
     server.close()
     output.writeStdout(

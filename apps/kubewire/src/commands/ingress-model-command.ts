@@ -2,7 +2,7 @@
 // translates them into the ingress controller's model (its nginx servers, backends and certificates), and prints part
 // of that model as text or JSON.
 
-import { inferMainController } from '@kubewire/analysis/internal'
+import { resolveCluster } from '@kubewire/analysis/internal'
 import type { FlagTable, FlagValues } from '@kubewire/daemon-kit'
 import type { Model } from '@kubewire/nginx-gen'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
@@ -40,10 +40,8 @@ export function defineIngressModelCommand<const T extends FlagTable>(definition:
       if (more.length > 0) throw new UsageError(`expected one name, found ${args.join(' ')}`)
       const input = await readInput(values, output)
       // The flags that the user gave override the arguments of an ingress controller in the input.
-      const { value: model, problems } = inferMainController(
-        input,
-        ingressOptionsOf(values, invocation.explicitFlags),
-      ).translation
+      const ingress = ingressOptionsOf(values, invocation.explicitFlags)
+      const { value: model, problems } = resolveCluster(input, { ingress }).replacement().translation
       const data = printTextOrJson(
         values.output,
         () => printText(model, argument, values),

@@ -7,15 +7,16 @@
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import type { ScenarioFileResult } from '@kubewire/analysis/internal'
-import { buildScenarioCluster, describeSkipped, isAnalysedKind, isUnreadableInput } from '@kubewire/analysis/internal'
+import { changedInput, describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
 import {
   chooseEnvironment,
-  controllerOptionsIn,
   type Environment,
-  isMapping,
+  findUnreadSubdirectories,
   readNearestConfig,
 } from '@kubewire/manifests/internal'
+import { parse } from 'valibot'
 import type { ParsedCase } from '../cases/read-case.ts'
+import { commonFileKeys } from '../cases/schemas/common.ts'
 import { InputError } from '../exit-code.ts'
 import { readFiles } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
@@ -51,15 +52,13 @@ export async function runCase(scenario: ParsedCase, output: Output): Promise<Sce
     durationMs: Math.round(performance.now() - startMs),
   })
   try {
-    if (area.name === 'connections') return resultOf(await area.run(file, input, environment))
-    // The DNS, proxy and ingress areas read only the file's data, so `buildScenarioCluster` adds the manifests' objects
-    // to that data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses. `isAnalysedKind`
-    // leaves out the kinds that kubewire does not analyse, such as a Knative Service.
-    const data = buildScenarioCluster(
-      withEnvironmentSettings(scenario, environment),
-      input?.objects.filter(isAnalysedKind) ?? [],
-    )
-    return resultOf(await area.run({ ...file, data }))
+    const apply = parse(commonFileKeys.cluster, file.data['cluster'] ?? [])
+    const manifests = input && {
+      input: { ...changedInput(input, { apply }), unreadSubdirectories: findUnreadSubdirectories(paths) },
+      isComplete: environment?.complete ?? false,
+    }
+    const onNote = (note: string): void => writeStderrLines(output, [`${file.path}: ${note}`])
+    return resultOf(await area.run(file, { manifests, environment, onNote }))
   } catch (error) {
     if (error instanceof ArgumentError) throw new InputError(`${file.path}: ${error.message}`)
     return resultOf([
@@ -79,23 +78,4 @@ function findEnvironment({ file, manifestPaths, environmentName: name }: ParsedC
   if (config === undefined && name !== undefined)
     throw new InputError(`${file.path}: found no kubewire.yaml for the environment ${name}`)
   return config && chooseEnvironment(config, name)
-}
-
-/**
- * Returns the scenario's data with the environment's Pod CIDRs (proxy scenarios) or controller flags and ConfigMap
- * (ingress scenarios) added. The scenario's own settings take precedence.
- */
-function withEnvironmentSettings(
-  { file: { data }, area }: ParsedCase,
-  environment: Environment | undefined,
-): ParsedCase['file']['data'] {
-  const { controller, networks } = environment ?? {}
-  const scenarioMapping = (key: string): object => (isMapping(data[key]) ? data[key] : {})
-  if (area.name === 'proxy' && networks?.pods)
-    return { ...data, config: { clusterCIDR: networks.pods.join(), ...scenarioMapping('config') } }
-  if (area.name !== 'ingress' || environment === undefined) return data
-  // The environment's `controller.config` is among its objects, as the ConfigMap that these options name.
-  const { configMap } = controllerOptionsIn(environment)
-  const flags = Object.entries({ ...controller?.flags, ...(configMap && { configmap: configMap }) })
-  return { ...data, flags: [flags.map(([name, value]) => `--${name}=${value}`), data['flags'] ?? []].flat() }
 }

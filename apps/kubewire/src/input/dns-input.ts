@@ -3,11 +3,10 @@
 // command read from manifests or from a cluster.
 
 import { pathToFileURL } from 'node:url'
-import { type Corefile, InputError } from '@kubewire/analysis'
-import { type ClusterDns, corefileOf, createClusterDns } from '@kubewire/analysis/internal'
+import { type Corefile, type Input, InputError } from '@kubewire/analysis'
+import { type ClusterDns, createClusterDns, resolveCluster } from '@kubewire/analysis/internal'
 import { describeImportError } from '@kubewire/daemon-kit/internal'
 import { createPlugins } from '@kubewire/dns-core'
-import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
 import { readFileOrStdin } from './read-text.ts'
 
@@ -39,24 +38,17 @@ type DnsFlagValues = { readonly corefile: string; readonly extension: string }
  *
  * @throws InputError when the Corefile is invalid; the message lists every problem
  */
-export async function startDnsSimulation(
-  snapshot: ClusterSnapshot,
-  values: DnsFlagValues,
-  output: Output,
-): Promise<ClusterDns> {
-  return createClusterDns(snapshot, await readCorefileWithPlugins(snapshot, values, output))
+export async function startDnsSimulation(input: Input, values: DnsFlagValues, output: Output): Promise<ClusterDns> {
+  return createClusterDns(input.snapshot, await readCorefileWithPlugins(input, values, output))
 }
 
 /**
  * Returns the Corefile together with the plugins of `--extension`. The Corefile is the file of `--corefile`, or else
  * the snapshot's ConfigMap kube-system/coredns, or else kubeadm's default.
  */
-export async function readCorefileWithPlugins(
-  snapshot: ClusterSnapshot,
-  values: DnsFlagValues,
-  output: Output,
-): Promise<Corefile> {
-  return { ...((await readCorefileFlag(values, output)) ?? corefileOf(snapshot)), plugins: await loadPlugins(values) }
+export async function readCorefileWithPlugins(input: Input, values: DnsFlagValues, output: Output): Promise<Corefile> {
+  const settings = { corefile: await readCorefileFlag(values, output), dnsPlugins: await loadPlugins(values) }
+  return resolveCluster(input, settings).dns().corefile
 }
 
 /**

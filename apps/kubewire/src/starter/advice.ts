@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { inferControllers, listPublications, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
+import { listPublications, networkingKindsIn, resolveCluster, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
   controllerOptionsIn,
@@ -89,7 +89,8 @@ export const allowSnippetsConfigMapData = {
  */
 export function needsSnippetsAllowed(environment: Environment, input: Input): boolean {
   // `watchWithoutClass` includes the Ingresses that name no IngressClass.
-  const controllers = inferControllers(input, { ...controllerOptionsIn(environment), watchWithoutClass: true })
+  const ingress = { ...controllerOptionsIn(environment), watchWithoutClass: true }
+  const controllers = resolveCluster(input, { ingress }).controllers()
   return (
     controllers.every(
       ({ options, optionsFromArgs }) => options.configMap === undefined && optionsFromArgs === undefined,

@@ -11,6 +11,8 @@ export interface ClusterDocument {
   readonly source: string
   /** Whether the objects come from a live cluster. If not, the simulation makes up missing addresses and endpoints. */
   readonly isCluster: boolean
+  /** Whether kubewire.yaml declares the files to be the whole cluster. */
+  readonly isComplete?: boolean
   /** Increases whenever the input changes. */
   readonly generation: number
   /** The objects of the kinds that the DNS, proxy and ingress libraries read. */

@@ -1,8 +1,4 @@
-// The version sections of `kubewire audit`. They list the behaviour changes since the versions of ingress-nginx,
-// CoreDNS and kube-proxy that the cluster runs, limited to those that affect the input.
-
-import { inferMainController } from '../cluster/controllers.ts'
-import { corefileOf, mountedFiles } from '../cluster/corefile.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { markdownList } from '../report/escape.ts'
@@ -36,10 +32,11 @@ export function auditVersions(
   options: IngressOptions,
   ingressNginxVersion: string,
 ): readonly VersionAudit[] {
+  const { corefile, files } = resolveCluster(input).dns()
   // Some changes apply only to certain configurations. `applicableVersionChanges` recognizes those by searching this
   // text: the Corefile and the files mounted with it, or the `mode` line of each kube-proxy configuration.
   const configTextsByProgram = {
-    CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],
+    CoreDNS: [corefile.text, ...Object.values(files)],
     'kube-proxy': proxyConfigurationsInObjects(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
   }
   return [
@@ -56,7 +53,11 @@ function auditIngressNginx(input: Input, options: IngressOptions, specifiedVersi
     const hasIngresses = input.objects.some(({ kind }) => kind === 'Ingress')
     return hasIngresses ? [{ markdown: `Note: ${printVersion(program, oldestVersion)}.\n`, entries: [] }] : []
   }
-  const changes = findIngressVersionChanges(input, inferMainController(input, options), oldestVersion)
+  const changes = findIngressVersionChanges(
+    input,
+    resolveCluster(input, { ingress: options }).replacement(),
+    oldestVersion,
+  )
   const advice = [...changes].map(([change, affectedObjects]) => buildUpgradeAdvice(change, affectedObjects))
   return [buildVersionAudit(program, oldestVersion, advice)]
 }

@@ -1,7 +1,7 @@
 // The public `audit` function, which lists the ingress-nginx features that a cluster would need after a migration.
 
 import { keyOf, type Problem } from '@kubewire/kube-model'
-import { inferMainController } from '../cluster/controllers.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { describeSkipped, printCountAndNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { isUnreadableInput } from '../input/input.ts'
@@ -31,7 +31,7 @@ export function audit(source: Source, options: IngressOptions = {}): AuditResult
   const input = toInput(source)
   // `translation.value` is the model that the controller builds from the Ingresses of its class. The Ingresses of any
   // other class, or of none, are in `ignoredIngresses`.
-  const { snapshot, translation, ignoredIngresses } = inferMainController(input, options)
+  const { snapshot, translation, ignoredIngresses } = resolveCluster(input, { ingress: options }).replacement()
   const otherClassNote = `the annotation values of Ingresses of another class or of none (see --ingress-class): ${printCountAndNames(ignoredIngresses.map(keyOf))}`
   const skippedManifests = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')
   return {

@@ -3,10 +3,11 @@
 // `allow-snippet-annotations: true`. To see which Ingresses need a setting, they are translated into an nginx
 // configuration with and without it, and the problems of the two translations are compared.
 
-import { type ConfigMap, type Ingress, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
+import { type Ingress, type Problem, printRef } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { configMapNamed, strictPathError } from '@kubewire/nginx-gen/internal'
-import { type InferredController, inferMainController } from '../cluster/controllers.ts'
+import type { InferredController } from '../cluster/controllers.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { applicableVersionChanges, type RunningVersion } from '../versions/running-version.ts'
@@ -71,8 +72,11 @@ function createSettingTester(
   // A problem has an `effect` if something is rejected, denied or ignored. If no problem has one, the extra
   // translations are skipped.
   const hasEffects = controller.translation.problems.some(({ effect }) => effect !== undefined)
+  const cluster = resolveCluster(input, { ingress: controller.options })
   const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
-    hasEffects ? controllerWithSettings(input, controller, applied).translation.problems : []
+    hasEffects
+      ? cluster.replacement(applied.flatMap(({ setting }) => (setting ? [setting] : []))).translation.problems
+      : []
   const problemKey = ({ object, path, code, effect, needsSetting }: Problem): string =>
     [printRef(object), path, code, effect, needsSetting].join()
   // The problems that remain with all `testable` settings applied. An Ingress needs a setting if omitting only that
@@ -89,27 +93,6 @@ function createSettingTester(
   }
 }
 
-/**
- * Returns the controller as it would be with the settings of these changes. Keys and flags that are already set keep
- * their values.
- */
-export function controllerWithSettings(
-  input: Input,
-  { options }: InferredController,
-  changes: readonly VersionChange[],
-): InferredController {
-  const { configMap = 'ingress-nginx/ingress-nginx-controller' } = options
-  const [namespace = '', name = ''] = configMap.split('/')
-  const configMapEntries = changes.flatMap(({ setting }) => (setting && !isFlag(setting) ? [setting] : []))
-  const data = { ...Object.fromEntries(configMapEntries), ...configMapNamed(input.snapshot, configMap)?.data }
-  const extendedConfigMap: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
-  const { configMaps } = snapshotOf([...input.snapshot.configMaps, extendedConfigMap])
-  return inferMainController(
-    { ...input, snapshot: { ...input.snapshot, configMaps } },
-    { ...flagOptionsOf(changes), ...options, configMap },
-  )
-}
-
 /** Returns the controller options for the settings that are flags. The parser ignores the ConfigMap keys among them. */
 function flagOptionsOf(changes: readonly VersionChange[]): IngressOptions {
   // Each setting becomes the argument `name=value`.
@@ -120,9 +103,4 @@ function flagOptionsOf(changes: readonly VersionChange[]): IngressOptions {
 function settingNameOf({ setting }: VersionChange): string {
   const [name = ''] = setting ?? []
   return name
-}
-
-/** Reports whether a setting is a command-line flag rather than a ConfigMap key. */
-function isFlag([name]: readonly [name: string, value: string]): boolean {
-  return name.startsWith('--')
 }

@@ -1,10 +1,9 @@
-// Infers how the ingress controller is installed (its arguments, class and ConfigMap) from an input, the objects read
-// from files or a cluster. It then translates the Ingresses as that controller would. A translation is a model of the
-// resulting nginx configuration, with the problems found on the way. An input may have several controllers. The main
-// one serves the class that the user requested; without a request it is that of class `nginx`, or else the first found.
+// Infers how an ingress controller is installed (its arguments, class, ConfigMap and version), and translates the
+// Ingresses as that controller would. A translation is a model of the nginx configuration, with the problems found.
 
 import {
   type ClusterSnapshot,
+  type ConfigMap,
   deepEqual,
   type Ingress,
   type IngressClass,
@@ -12,69 +11,166 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { assumeClasses, classOf } from '@kubewire/kube-model/infer'
-import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { memoizeByIdentity, withoutUndefined } from '@kubewire/kube-model/internal'
 import type { Translation } from '@kubewire/nginx-gen'
+import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { inferControllerOptions } from '@kubewire/nginx-gen/internal'
+import { configMapNamed, inferControllerOptions } from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from '../input/api-versions.ts'
+import { hasAllOfKind } from '../input/completeness.ts'
+import { printObjectRef } from '../input/environments.ts'
 import { type IngressOptions, translateInput } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
+import { applicableVersionChanges, detectRunningVersions, type RunningVersion } from '../versions/running-version.ts'
+import {
+  type DoubtfulIngress,
+  findDoubtfulIngresses,
+  resolveWatchedNamespaces,
+  type UnknownSettings,
+} from './controller-doubts.ts'
+import type { KnownObjects } from './doubt.ts'
 
 /** One ingress controller, with its translation of the input. */
 export interface InferredController {
   /** The input's snapshot. The controller's IngressClass is assumed if the files lack it or it could not be listed. */
   readonly snapshot: ClusterSnapshot
   readonly translation: Translation
-  /** The options that were used for the translation. */
+  /** The flags that the user or the input gives. */
   readonly options: IngressOptions
   /** The options from the arguments of the controller's container, if the input contains it. */
   readonly optionsFromArgs?: IngressOptions | undefined
   /** The Ingresses that this controller ignores because of their class. */
   readonly ignoredIngresses: readonly Ingress[]
+  /** The version of ingress-nginx, if its defaults apply. */
+  readonly version: RunningVersion | undefined
+  /** The flags and ConfigMap data of the translation, which include the defaults of `version`. */
+  readonly effective: { readonly options: IngressOptions; readonly config: { readonly [key: string]: string } }
+  readonly unknownSettings: UnknownSettings
+  readonly doubtfulIngresses: readonly DoubtfulIngress[]
+  /** The workloads that run the controllers of other classes, by `printRef`. */
+  readonly otherWorkloads: ReadonlySet<string>
 }
 
-/** The cache of `inferMainController`: the controllers that were already built for an input, with their options. */
+/** A ConfigMap key or a `--flag`, with its value. */
+export type ControllerSetting = readonly [name: string, value: string]
+
+interface ControllerRequest {
+  readonly userOptions: IngressOptions
+  readonly isComplete: boolean
+  /** Replaces the defaults of the installed version. */
+  readonly defaults?: readonly ControllerSetting[]
+  /** Whether to allow snippets if the settings for them are unknown. */
+  readonly assumesSnippets?: boolean
+}
+
 const controllerCacheOf = memoizeByIdentity(
-  (_: Input): { readonly userOptions: IngressOptions; readonly controller: InferredController }[] => [],
+  (_: Input): { readonly request: ControllerRequest; readonly controller: InferredController }[] => [],
 )
 
 /**
- * Returns the main controller of an input. The given options override the arguments of a controller in the input, which
- * override the defaults. The result is cached per input and options, so all analyses share one model.
+ * Returns the controller that the user's options select. They override the arguments of its container, which override
+ * the defaults. The result is cached, so all analyses share one model.
  */
-export function inferMainController(input: Input, userOptions: IngressOptions = {}): InferredController {
+export function inferController(input: Input, request: ControllerRequest): InferredController {
   const cache = controllerCacheOf(input)
-  const cached = cache.find((one) => deepEqual(one.userOptions, userOptions))
+  const cached = cache.find((one) => deepEqual(one.request, request))
   if (cached !== undefined) return cached.controller
-  const controller = buildController(input, userOptions)
-  cache.push({ userOptions: { ...userOptions }, controller })
+  const controller = buildController(input, request)
+  cache.push({ request: { ...request, userOptions: { ...request.userOptions } }, controller })
   return controller
 }
 
-function buildController(input: Input, userOptions: IngressOptions): InferredController {
-  // Keep only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is dropped.
+function buildController(input: Input, request: ControllerRequest): InferredController {
+  const { userOptions, isComplete } = request
+  const known = { input, isComplete }
   const objects = input.objects.filter(isAnalysedKind)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const { options: inferred, optionsFromArgs } = inferControllerOptions(objects, userOptions, input.snapshot)
+  const { options: inferred, ofClass, ofOtherClasses } = inferControllerOptions(objects, userOptions, input.snapshot)
+  const [installed, ...peers] = ofClass
   // Unlike the daemon's flag, `ingressClass` here asks for whichever controller serves that class.
   const controllerClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)?.spec?.controller
   const flags = { ...(controllerClass !== undefined && { controllerClass }), ...inferred }
   const snapshot = { ...input.snapshot, ingressClasses: effectiveIngressClasses(input, objects, classes, flags) }
-  const options = {
-    ...flags,
-    gateway: {
-      ...offlineGatewayOptions,
-      // Files, and a cluster narrowed by `-n` or `-l`, are not required to contain the listeners' Secrets.
-      assumesCertificates: !input.isCluster || input.selected !== undefined,
-      ...flags.gateway,
-    },
-  }
-  const translation = translateInput(snapshot, options)
-  // `translateInput` reports each Ingress of another class with the code `CLI_NOT_OURS`.
-  const ignoredIngresses = translation.problems.flatMap(({ code, object }) =>
-    code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
+  // Files, and a cluster narrowed by `-n` or `-l`, are not required to contain the listeners' Secrets.
+  const assumesCertificates = !input.isCluster || input.selected !== undefined
+  const options = { ...flags, gateway: { ...offlineGatewayOptions, assumesCertificates, ...flags.gateway } }
+
+  const unknownSettings = findUnknownSettings(known, options, installed?.image)
+  const [version] = installed && !request.defaults ? detectRunningVersions('ingress-nginx', [installed.workload]) : []
+  const assumed = request.assumesSnippets ? snippetSettings(unknownSettings) : []
+  const watched = resolveWatchedNamespaces(
+    known,
+    options,
+    peers.map(({ args }) => ({ ...args, ...withoutUndefined(userOptions) })),
   )
-  return { snapshot, translation, options, ignoredIngresses, optionsFromArgs }
+  const { effective, translation } = translateWithDefaults(
+    snapshot,
+    { ...options, ...watched.options },
+    request.defaults ?? [...defaultsOf(version), ...assumed],
+  )
+  return {
+    snapshot,
+    translation,
+    options,
+    optionsFromArgs: installed?.args,
+    ignoredIngresses: translation.problems.flatMap(({ code, object }) =>
+      code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
+    ),
+    version,
+    effective,
+    unknownSettings,
+    doubtfulIngresses: findDoubtfulIngresses(known, translation, unknownSettings, watched.doubts),
+    otherWorkloads: new Set(ofOtherClasses.map(({ workload }) => printObjectRef(workload))),
+  }
+}
+
+function findUnknownSettings(
+  { input, isComplete }: KnownObjects,
+  { configMap, allowsUnsafeSnippets }: IngressOptions,
+  image: string | undefined,
+): UnknownSettings {
+  const hasConfigMap = configMap === '' || configMapNamed(input.snapshot, configMap) !== undefined
+  const isIngressTs = image === undefined ? isComplete : /ingress-ts|kubewire/.test(image)
+  const isUnknown = !hasConfigMap && !hasAllOfKind(input, isComplete, 'ConfigMap', configMap?.split('/')[0])
+  return {
+    configMap: isUnknown,
+    namedConfigMap: isUnknown && configMap !== undefined,
+    program: allowsUnsafeSnippets === undefined && !isIngressTs,
+  }
+}
+
+function snippetSettings({ configMap, program }: UnknownSettings): readonly ControllerSetting[] {
+  return Object.entries({
+    ...(configMap && { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }),
+    ...(program && { '--allow-unsafe-snippet-directives': 'true' }),
+  })
+}
+
+/** Returns the settings with which ingress-ts accepts what this version of ingress-nginx accepts. */
+function defaultsOf(version: RunningVersion | undefined): readonly ControllerSetting[] {
+  if (version === undefined) return []
+  // A change with `symptoms` alters the output instead.
+  return applicableVersionChanges('ingress-nginx', version, '').flatMap(({ setting, symptoms }) =>
+    setting && !symptoms ? [setting] : [],
+  )
+}
+
+/** Keys and flags that are already set keep their values. */
+function translateWithDefaults(
+  snapshot: ClusterSnapshot,
+  flags: IngressOptions,
+  defaults: readonly ControllerSetting[],
+): Pick<InferredController, 'effective' | 'translation'> {
+  const options = { ...controllerOptionsOfArgs(defaults.map((setting) => setting.join('='))), ...flags }
+  const defaultData = defaults.filter(([key]) => !key.startsWith('--'))
+  const config = { ...Object.fromEntries(defaultData), ...configMapNamed(snapshot, options.configMap)?.data }
+  const effective = { options, config }
+  if (defaultData.length === 0) return { effective, translation: translateInput(snapshot, options) }
+  const configMap = options.configMap || 'ingress-nginx/ingress-nginx-controller'
+  const [namespace = '', name = ''] = configMap.split('/')
+  const extended: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data: config }
+  const { configMaps } = snapshotOf([...snapshot.configMaps, extended])
+  return { effective, translation: translateInput({ ...snapshot, configMaps }, { ...options, configMap }) }
 }
 
 /**
@@ -89,21 +185,6 @@ function effectiveIngressClasses(
 ): ClusterSnapshot['ingressClasses'] {
   if (input.isCluster && input.partial?.['IngressClass'] === undefined) return input.snapshot.ingressClasses
   return snapshotOf([...declaredClasses, ...assumeClasses(analysedObjects, flags)]).ingressClasses
-}
-
-/**
- * Returns the main controller and, unless `ingressClass` is given, one for each other class that appears to be
- * ingress-nginx.
- */
-export function inferControllers(
-  input: Input,
-  userOptions: IngressOptions = {},
-): readonly [InferredController, ...InferredController[]] {
-  const main = inferMainController(input, userOptions)
-  const classes = userOptions.ingressClass === undefined ? otherNginxClasses(main) : []
-  // The user's `watchWithoutClass` applies only to the main controller.
-  const { watchWithoutClass: _takenByMain, ...rest } = userOptions
-  return [main, ...classes.map((ingressClass) => inferMainController(input, { ...rest, ingressClass }))]
 }
 
 /**

@@ -9,10 +9,9 @@ import {
   listClusterZones,
   plainPorts,
 } from '@kubewire/dns-core'
-import { serverPlans } from '@kubewire/dns-core/corefile'
-import { type ClusterSnapshot, type Problem, serviceNameLabel } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type Problem, refOf, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { ArgumentError, InputError } from '../errors.ts'
-import { type Corefile, createParserEnvironment, type MountedFiles } from './corefile.ts'
+import { type MountedCorefile, planCorefile } from './corefile.ts'
 
 /** An in-memory DNS server, with the problems found in its Corefile. */
 export interface ClusterDns {
@@ -27,30 +26,10 @@ export interface ClusterDns {
  *
  * @throws InputError when the Corefile has errors; the message lists all of them
  */
-export function createClusterDns(
-  snapshot: ClusterSnapshot,
-  { text, fileName, plugins }: Corefile,
-  files: MountedFiles = {},
-): ClusterDns {
-  const missingInputs = new Set<string>()
-  const parserEnvironment = createParserEnvironment(files, missingInputs)
-  // `plans` is the parsed Corefile. `root` is the base of relative paths, and is empty for the working directory.
-  const { value: plans, problems } = serverPlans(text, {
-    fileName,
-    root: '',
-    defaultPort: 53,
-    surroundings: parserEnvironment,
-    plugins,
-  })
-  const errors = problems.filter((problem) => problem.severity === 'error')
-  // `--extension` is the command-line flag that loads the user's own plugins. Suggest it only if none were passed.
-  const mayBeCustomPlugin = plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin')
-  const hint = mayBeCustomPlugin
-    ? ['if it is a plugin of your own, the dns commands load its file with --extension']
-    : []
-  if (/\r(?!\n)/.test(text)) hint.push('its lines end with CR alone, which CoreDNS does not take as a line break')
-  if (errors.length > 0)
-    throw new InputError(`${fileName}: ${[...errors.map(({ message }) => message), ...hint].join('; ')}`)
+export function createClusterDns(snapshot: ClusterSnapshot, corefile: MountedCorefile): ClusterDns {
+  const { files = {} } = corefile
+  const { value: plans, problems, missingInputs, failure } = planCorefile(corefile)
+  if (failure !== undefined) throw new InputError(failure)
   // The server's I/O interface, here backed by the snapshot and `files`.
   const serverIo = plainPorts({ snapshot, files, localAddresses: dnsPodAddresses(snapshot) })
   const readFile = (path: string): string | undefined => {
@@ -89,4 +68,16 @@ export function plainDnsListener(server: DnsServer): Listener {
  */
 export function forwardLookupZones(server: DnsServer): readonly ListedZone[] {
   return listClusterZones(server).filter(({ zone }) => !/(?:^|\.)(?:in-addr|ip6)\.arpa\.$/.test(zone))
+}
+
+/**
+ * Adds a Namespace for every Service. RBAC may hide the real Namespaces, and the `kubernetes` plugin does not resolve a
+ * Service whose Namespace it does not know.
+ */
+export function withServiceNamespaces(snapshot: ClusterSnapshot): ClusterSnapshot {
+  const serviceNamespaces = [...snapshot.services].map((service) => ({
+    kind: 'Namespace',
+    metadata: { name: refOf(service).namespace ?? '' },
+  }))
+  return { ...snapshot, namespaces: snapshotOf([...serviceNamespaces, ...snapshot.namespaces]).namespaces }
 }

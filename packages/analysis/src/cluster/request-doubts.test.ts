@@ -1,6 +1,12 @@
 import { expect, it } from 'vitest'
-import { object } from '../testing/objects.ts'
-import { findRequestUncertainty } from './request-doubts.ts'
+import { toInput } from '../input/to-input.ts'
+import { ingress, object } from '../testing/objects.ts'
+import { resolveCluster } from './resolve-cluster.ts'
+
+function findRequestUncertainty({ objects, skipped }, request, isServed) {
+  const served = isServed ? [ingress('a', ['/ Prefix a'], {}, { host: 'shop.test' })] : []
+  return resolveCluster({ ...toInput([...objects, ...served]), skipped }).doubts.request(request)[0]?.what
+}
 
 const traefik = object('traefik.io/v1alpha1 IngressRoute', 'r', { routes: [{ match: 'Host(`shop.test`)' }] })
 const skipping = (reason, digest) => ({ objects: [], skipped: [{ name: 'the chart', reason, digest }] })

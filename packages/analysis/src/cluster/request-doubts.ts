@@ -1,24 +1,133 @@
-// Tells the `toServe` test matcher when simulating one controller is not enough to know what happens to a request.
+// Says when one simulated ingress controller does not show what happens to a real request.
 
-import { printRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import type { Input } from '../input/input.ts'
+import {
+  type Decision,
+  findOtherControllerRule,
+  listHostClaims,
+  matchesHost,
+  simulateController,
+  substituteBackendPrefix,
+} from '@kubewire/nginx-gen/internal'
 import { mayHideObjects } from '../input/input.ts'
 import { vendorObjectForHost, vendorRoutesIn } from '../input/vendor-objects.ts'
+import type { InferredController } from './controllers.ts'
+import { type Doubt, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
 
-/**
- * Returns why the simulation is inconclusive, or undefined. There are two reasons:
- * - an object of another product's routing API names the host;
- * - the host is not served, but an input that could not be rendered, such as a remote Helm chart, may serve it.
- */
-export function findRequestUncertainty(
-  { objects, skipped = [] }: Input,
-  { host }: SimulatedRequest,
+const hostOf = ({ host }: SimulatedRequest): string => host.replace(/\.?(?::\d+)?$/, '').toLowerCase()
+
+/** @param isAlone - whether the test names an ingress class, and so is only about this controller */
+export function requestDoubts(
+  known: KnownObjects,
+  controller: InferredController,
+  request: SimulatedRequest,
+  isAlone: boolean,
+): readonly Doubt[] {
+  const { gatewayTrace, branches } = simulateController(controller.translation.value, request)
+  const [{ trace, decision: first }] = branches
+  const isServed = gatewayTrace ? gatewayTrace.rules.length > 0 : Boolean(trace.variables['ingress_name'])
+  // A response such as a host-wide redirect names no Ingress, but also comes from a rule.
+  const hasRule = isServed || first.kind !== 'denied' || !['no-rule', 'listener'].includes(first.by)
+  const elsewhere = isAlone ? [] : otherRouteDoubts(known, controller, hostOf(request), isServed)
+  return [
+    ...ingressDoubts(controller, request, first),
+    ...elsewhere.map((doubt) => ({ ...doubt, allowsExpected: hasRule })),
+    ...branches.flatMap(({ decision }) => backendDoubts(known, decision)),
+  ]
+}
+
+/** Looks for another controller, routing API or unrendered chart that may serve the host. */
+function otherRouteDoubts(
+  { input: { objects, skipped = [] } }: KnownObjects,
+  { snapshot, translation: { value: model, accepted, refused } }: InferredController,
+  host: string,
   isServed: boolean,
-): string | undefined {
-  const name = host.replace(/:\d+$/, '').toLowerCase()
-  const vendorRoute = vendorObjectForHost(vendorRoutesIn(objects), name)
-  if (vendorRoute !== undefined) return `${printRef(refOf(vendorRoute))} names ${name} and is not evaluated`
-  const unrenderedInput = skipped.find(mayHideObjects)
-  return unrenderedInput && !isServed ? `${unrenderedInput.name} is not rendered, and may serve ${name}` : undefined
+): readonly Doubt[] {
+  const fix = 'use toReach or connections, or name the class to simulate with ingressClass or --ingress-class'
+  const otherRule = findOtherControllerRule(snapshot, model, [...accepted, ...refused], host, isServed)
+  if (otherRule) return [{ what: `${otherRule} may serve ${host}`, fix }]
+  const vendorRoute = vendorObjectForHost(vendorRoutesIn(objects), host)
+  if (vendorRoute) return [{ what: `${printRef(refOf(vendorRoute))} names ${host} and is not evaluated`, fix }]
+  const unrendered = isServed ? undefined : skipped.find(mayHideObjects)
+  return unrendered ? [{ what: `${unrendered.name} is not rendered, and may serve ${host}`, fix }] : []
+}
+
+function backendDoubts(known: KnownObjects, decision: Decision): readonly Doubt[] {
+  const services = decision.ruleBackends.flatMap(({ backend }) => backend.service ?? [])
+  const invalid = invalidObjectDoubts(known, [decision.location?.route.ingress ?? [], services].flat())
+  const replaced = findReplacedService(decision)
+  if (replaced)
+    return [...invalid, ...unknownPodDoubts(known, replaced).map((one) => ({ ...one, allowsExpected: false }))]
+  if (decision.kind === 'denied' || decision.kind === 'redirected') return invalid
+  return [...invalid, ...services.flatMap((service) => unknownPodDoubts(known, service))]
+}
+
+/** Returns the Service of the matching rule, if a default backend or error page answers because it has no endpoints. */
+export function findReplacedService({
+  kind,
+  location,
+  ruleBackends,
+  receivingBackends,
+}: Decision): ObjectRef | undefined {
+  const { ingress, serviceName: name } = location?.route ?? {}
+  if (ingress === undefined || !name) return undefined
+  const hasErrorPage = kind === 'no-endpoints' && receivingBackends.some(({ backend }) => backend.service)
+  const hasSubstitute =
+    receivingBackends.length > 0 &&
+    kind !== 'denied' &&
+    ruleBackends.some(({ backend }) => backend.name.startsWith(substituteBackendPrefix))
+  return hasErrorPage || hasSubstitute ? { ...ingress, kind: 'Service', name } : undefined
+}
+
+/** Returns the doubts of the Ingresses that would affect the request if the real controller served them. */
+export function ingressDoubts(
+  controller: InferredController,
+  request: SimulatedRequest,
+  decision: Decision,
+): readonly Doubt[] {
+  return controller.doubtfulIngresses.flatMap(({ ingress, doubt }) =>
+    mayAffect(ingress, request, decision) ? doubt : [],
+  )
+}
+
+/** The annotations that affect every path of a host. */
+const hostAnnotation = /\/(?:server-snippet|app-root|auth-tls-secret|ssl-passthrough)$/
+
+function mayAffect(ingress: Ingress, request: SimulatedRequest, { server, location }: Decision): boolean {
+  const host = hostOf(request)
+  const serverHost = server?.host ?? '_'
+  const claims = listHostClaims(ingress).filter((claim) => {
+    // nginx never falls back to a less specific server.
+    const isShadowed = claim.match === 'unclaimed' ? serverHost !== '_' : claim.match !== 'exact' && serverHost === host
+    return claim.source !== 'tls' && matchesHost(claim, host) && !isShadowed
+  })
+  if (claims.length === 0) return false
+  const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {}
+  const keys = Object.keys(ingress.metadata?.annotations ?? {})
+  if (keys.some((key) => hostAnnotation.test(key)) || claims.some(({ source }) => source === 'redirect')) return true
+  const served = location?.isDefaultBackend === false ? location.route : undefined
+  if (served === undefined && (defaultBackend || (tls.length > 0 && request.scheme !== 'https'))) return true
+  if (
+    served &&
+    claims.some(({ match, source, name }) => source === 'rule' && match !== 'unclaimed' && name !== serverHost)
+  )
+    return true
+  const path = (request.path ?? '/').toLowerCase()
+  // nginx normalizes such a path before it matches.
+  if (/^[^?]*(?:%|\/\/|\/\.\.?(?:\/|$))/.test(path)) return true
+  return rules
+    .filter((_, index) =>
+      claims.some(({ source, fieldPath }) => source === 'alias' || fieldPath === `spec.rules[${index}].host`),
+    )
+    .flatMap(({ http }) => http?.paths ?? [])
+    .some(({ path: rulePath }) => mayTakePath(rulePath || '/', path, served?.rulePath ?? ''))
+}
+
+/** The longest matching path wins. Of a regular expression, only the literal start is compared. */
+function mayTakePath(rulePath: string, requestPath: string, servedPath: string): boolean {
+  const [literalStart = ''] = rulePath.toLowerCase().split(/.[?*{]|[([.+$\\]/)
+  const hasAlternatives = /^[^(]*\|/.test(rulePath)
+  const mayMatch = hasAlternatives || requestPath.startsWith(literalStart.replace(/\/$/, ''))
+  return mayMatch && rulePath.length >= servedPath.replace(/\/$/, '').length
 }

@@ -1,7 +1,7 @@
 import { rcode } from '@kubewire/dns-core'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { corefileOf as corefileIn } from '../cluster/corefile.ts'
+import { resolveCorefile } from '../cluster/corefile.ts'
 import { createClusterDns, plainDnsListener } from '../cluster/dns-server.ts'
 import { toInput } from '../input/to-input.ts'
 import { compareDns } from './compare-dns.ts'
@@ -164,7 +164,7 @@ Different: only Kubewire has records (1 affected)
 
 const reading = (corefile, changes = {}) => {
   const input = inputOf(changes)
-  return { readInput: async () => ({ input, corefile: corefile ?? corefileIn(input.snapshot) }) }
+  return { readInput: async () => ({ input, corefile: corefile ?? resolveCorefile(input.snapshot).corefile }) }
 }
 const configMap = (name, data) => ({
   apiVersion: 'v1',

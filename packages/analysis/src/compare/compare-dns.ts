@@ -4,8 +4,9 @@
 
 import { type Query, queryOf, type Reply, rcode, rrType } from '@kubewire/dns-core'
 import { parseCorefile } from '@kubewire/dns-core/corefile'
-import { type Corefile, createParserEnvironment, defaultCorefileName, mountedFiles } from '../cluster/corefile.ts'
+import { type Corefile, createParserEnvironment, defaultCorefileName } from '../cluster/corefile.ts'
 import { createClusterDns, forwardLookupZones, plainDnsListener } from '../cluster/dns-server.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { InputError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
 import { applicableVersionChanges, detectRunningVersions, printVersion } from '../versions/running-version.ts'
@@ -53,7 +54,7 @@ export async function compareDns(io: DnsCompareIo, runningVersion?: string): Pro
   const initialInput = await io.readInput()
   const { text, fileName } = initialInput.corefile
   const [version] = detectRunningVersions('CoreDNS', initialInput.input.objects, runningVersion)
-  const files = mountedFiles(initialInput.input.snapshot)
+  const { files } = resolveCluster(initialInput.input).dns()
   // The known differences between this CoreDNS version and Kubewire, which may explain a differing reply.
   const versionChanges = applicableVersionChanges('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
   const inputNotes = [
@@ -126,10 +127,10 @@ async function runRound(
   versionChanges: readonly VersionChange[],
   queriesToRepeat?: readonly SampleQuery[],
 ): Promise<{ readonly results: readonly QueryResult[]; readonly notes: readonly string[] }> {
-  const files = mountedFiles(input.snapshot)
+  const { files } = resolveCluster(input).dns()
   // `missingInputs` names the imports, files and environment variables that the Corefile uses and that were not
   // available.
-  const { server, missingInputs } = createClusterDns(input.snapshot, corefile, files)
+  const { server, missingInputs } = createClusterDns(input.snapshot, { ...corefile, files })
   try {
     const listener = plainDnsListener(server)
     // The cluster zones, such as `cluster.local.`. "Forward" is the opposite of reverse here, not the plugin.

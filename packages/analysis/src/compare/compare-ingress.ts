@@ -15,7 +15,8 @@ import {
 } from '@kubewire/nginx-gen'
 import { configMapNamed, controllerConfigMaps, effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import { findIngressVersionChanges } from '../audit/ingress-changes.ts'
-import { type InferredController, inferMainController } from '../cluster/controllers.ts'
+import type { InferredController } from '../cluster/controllers.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { classifyHost, type RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
@@ -158,13 +159,9 @@ function inferController(
   runningConfig: readonly SourceNode[],
 ): { readonly controller: InferredController; readonly configMapNote: string } {
   const ipv6 = listensOnIpv6(runningConfig)
-  const detected = inferMainController(input, flags)
-  const controller = inferMainController(input, {
-    ...detected.options,
-    ...detected.optionsFromArgs,
-    ipv6,
-    ...withoutUndefined(flags),
-  })
+  const detected = resolveCluster(input, { ingress: flags }).replacement()
+  const ingress = { ...detected.options, ...detected.optionsFromArgs, ipv6, ...withoutUndefined(flags) }
+  const controller = resolveCluster(input, { ingress }).replacement()
   const configMapNote = describeConfigMap(input, controller, flags.configMap ?? detected.optionsFromArgs?.configMap)
   return { controller, configMapNote }
 }

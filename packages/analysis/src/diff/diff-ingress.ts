@@ -3,7 +3,8 @@
 // nginx servers and backends that it derives from the objects. Also called by `diff` in diff-all.ts.
 
 import { keyOf } from '@kubewire/kube-model'
-import { type InferredController, inferMainController } from '../cluster/controllers.ts'
+import type { InferredController } from '../cluster/controllers.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { printCountAndNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -61,8 +62,10 @@ export function buildIngressDiff(
   // In a migration between Ingress and Gateway API, only one input has Ingresses, so their models cannot be compared.
   if (gatewayDiff?.isMigration)
     return buildDiffResult(inputs, [...routeChanges, ...requestChangeGroups.ofIngresses], gatewayDiff.notCompared)
-  const oldController = inferMainController(inputs[0], options)
-  const newController = inferMainController(withStableAssumedAddresses(inputs[0])(inputs[1]), options)
+  const oldController = resolveCluster(inputs[0], { ingress: options }).controller()
+  const newController = resolveCluster(withStableAssumedAddresses(inputs[0])(inputs[1]), {
+    ingress: options,
+  }).controller()
   const comparesOtherClasses = options.ingressClass === undefined
   const changes = [
     ...ingressChanges(oldController, newController),

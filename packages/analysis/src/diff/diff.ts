@@ -20,7 +20,7 @@ export function diffDns(before: Source, after: Source, corefile?: Corefile, plug
   // the one that it got in the old input, so that an invented address does not count as a change.
   return buildDiffResult(
     [oldInput, newInput],
-    dnsChanges(oldInput.snapshot, withStableAssumedAddresses(oldInput)(newInput).snapshot, corefile, plugins),
+    dnsChanges(oldInput, withStableAssumedAddresses(oldInput)(newInput), corefile, plugins),
   )
 }
 

@@ -5,11 +5,11 @@ import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
 import { printConfig, renderConfig } from '@kubewire/nginx-gen'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { inferMainController } from '../cluster/controllers.ts'
-import { corefileOf } from '../cluster/corefile.ts'
+import { resolveCorefile } from '../cluster/corefile.ts'
 import { createClusterDns } from '../cluster/dns-server.ts'
 import { proxyOptionsOf } from '../input/proxy-input.ts'
 import { toInput } from '../input/to-input.ts'
+import { inferMainController } from '../testing/main-controller.ts'
 import { diffDns, diffProxy } from './diff.ts'
 import { diffIngress } from './diff-ingress.ts'
 
@@ -117,7 +117,8 @@ const { seeds, numRuns } = process.env.KUBEWIRE_THOROUGH
   : { seeds: [1], numRuns: 60 }
 
 const renderers = {
-  dns: ({ snapshot }) => listClusterZones(createClusterDns(snapshot, corefileOf(snapshot)).server).map(printZone),
+  dns: ({ snapshot }) =>
+    listClusterZones(createClusterDns(snapshot, resolveCorefile(snapshot).corefile).server).map(printZone),
   proxy: ({ snapshot }) =>
     choices.nodeName.map((node) => printRestore(buildRuleset(snapshot, proxyOptionsOf(snapshot, { node }, 4)).ruleset)),
   ingress: (input) => {

@@ -2,6 +2,8 @@
 // wins a conflict, but it is not known which will be created first. So `kubewire explain` simulates the request for
 // several creation orders. Each simulation returns hops, the steps of the connection, each with a verdict such as
 // `reaches`, `fails` or `unknown`.
+
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { otherCreationOrders, undatedContenders } from '../input/creation-orders.ts'
 import { printObjectRef } from '../input/environments.ts'
 import type { ExplainContext } from './explain-context.ts'
@@ -36,6 +38,7 @@ export function followInEachCreationOrder(
     // The other orders get their own `notes` and `unverifiedNotes`, so that theirs stay out of the report.
     const otherHops = followRequest({
       ...context,
+      cluster: resolveCluster(input, context.options),
       input,
       snapshot: input.snapshot,
       notes: new Set(),

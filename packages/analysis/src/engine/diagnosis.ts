@@ -3,6 +3,7 @@
 // `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
 
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import type { SimulatedCluster } from '../cluster/resolve-cluster.ts'
 import { type Input, isUnreadableInput } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
 import { isExternalClient } from './clients/peers.ts'
@@ -78,9 +79,10 @@ export async function followConnection(
 
 /**
  * Weakens the verdict to `unknown` where input that could not be read or rendered may contain the deciding policy or
- * Service.
+ * Service, or where the path relies on an invalid object.
  */
-export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: readonly Hop[]): readonly Hop[] {
+export function accountForUnreadInput({ input, doubts }: SimulatedCluster, hops: readonly Hop[]): readonly Hop[] {
+  const { problems, skipped = [] } = input
   const asUnknown = (unreadInputHop: Hop): readonly Hop[] => [
     unreadInputHop,
     ...hops.map((hop): Hop => (hop.verdict === 'reaches' ? hop : { ...hop, verdict: 'unknown' })),
@@ -96,6 +98,8 @@ export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: r
         fix: 'ask a cluster',
       }),
     )
+  const [doubt] = verdictOf(hops) === 'fails' ? doubts.denial() : doubts.objects(hops.flatMap(({ objects }) => objects))
+  if (doubt !== undefined) return asUnknown(unknownHop('client', doubt))
   const problem = problems.find(isUnreadableInput)
   if (problem === undefined) return hops
   const unreadInputHop = unknownHop('client', {

@@ -4,6 +4,7 @@
 
 import { type ClusterSnapshot, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Corefile } from '../cluster/corefile.ts'
+import { resolveCluster, type SimulatedCluster } from '../cluster/resolve-cluster.ts'
 import { completenessAdvice, hasAllOfKind } from '../input/completeness.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
@@ -35,6 +36,7 @@ export interface ExplainOptions {
  * The context for explaining one connection: the input, its indexes, and the notes and backends that the steps collect.
  */
 export interface ExplainContext {
+  readonly cluster: SimulatedCluster
   readonly input: Input
   readonly snapshot: ClusterSnapshot
   readonly options: ExplainOptions
@@ -67,6 +69,7 @@ export function createExplainContext(
   const mayLackSecrets = !originalInput.isCluster && !isComplete
   const input = question.credentials && mayLackSecrets ? withAssumedSecrets(originalInput) : originalInput
   return {
+    cluster: resolveCluster(input, options),
     input,
     snapshot: input.snapshot,
     options,

@@ -87,14 +87,16 @@ export type EndpointRole =
   | { readonly kind: 'request'; readonly request: WebRequest; readonly hasHost: boolean }
 
 /**
- * An Ingress class or Gateway that could receive a request. The "main controller" below is the ingress controller that
- * `inferMainController` infers from the input, by default that of class `nginx`.
+ * An Ingress class or Gateway that could receive a request. The "main controller" below is that of the requested
+ * class, by default `nginx`.
  */
 export interface EntryPoint {
   /** A description for messages, such as `the controller of class nginx`. */
   readonly name: string
   /** True for a class or Gateway that the main controller does not serve. */
   readonly hasOtherController: boolean
+  /** True if the controller may be a cloud's load balancer, whose proxies are not Pods. */
+  readonly mayBeCloudService: boolean
   /** True if the main controller serves this class or Gateway, and does so on the controller's own address. */
   readonly usesMainControllerAddress: boolean
   /**

@@ -42,7 +42,7 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
   // The result becomes `unknown` if it depends on input that could not be read, or on the creation order of competing
   // objects that have no creation timestamp.
   const path = accountForUnreadInput(
-    context.input,
+    context.cluster,
     followInEachCreationOrder(context, target.host, 'verdict', (orderContext) => runPlan(orderContext, plan)),
   )
   // The result is also `unknown` if the files define a routing object on the path more than once, for example for

@@ -46,7 +46,7 @@ export async function explainVerdict(
 
 /** Builds the diagnosis. The verdict becomes `unknown` if input that could not be read might change it. */
 function finishDiagnosis(context: ExplainContext, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
-  return buildDiagnosis(context, `${from || 'a client outside'} → ${to}`, accountForUnreadInput(context.input, hops))
+  return buildDiagnosis(context, `${from || 'a client outside'} → ${to}`, accountForUnreadInput(context.cluster, hops))
 }
 
 /**

@@ -196,7 +196,7 @@ function throughControllerPod(
  * rendered, unless the user declared the files complete, or an object with several definitions. Repeated Namespaces
  * and Secrets do not count.
  */
-function unreadInputPaths({ input, options }: ExplainContext): readonly NetworkPath[] {
+function unreadInputPaths({ input, options, cluster }: ExplainContext): readonly NetworkPath[] {
   const unread = options.isComplete ? undefined : input.skipped?.find(mayHideObjects)
   const repeated = [...duplicateObjectRefs(input)].find((name) => !/^(?:Namespace|Secret) /.test(name))
   return [
@@ -207,6 +207,7 @@ function unreadInputPaths({ input, options }: ExplainContext): readonly NetworkP
           ),
         ]
       : []),
+    ...cluster.doubts.denial().map(({ what, fix }) => unknownPath(`${what}; ${fix}`)),
     ...(repeated ? [unknownPath(`${repeated} has several definitions; name one environment`)] : []),
   ]
 }

@@ -40,6 +40,8 @@ export interface Input {
 
   /** The files, directories and objects that were found but are not analysed. */
   readonly skipped?: readonly Skipped[]
+  /** For a scenario: the subdirectories of its `manifests` that contain networking objects, and were not read. */
+  readonly unreadSubdirectories?: readonly string[]
   /**
    * Returns a separate input for each directory. Present only if several directories define the same object, as the
    * environments of a repository do.

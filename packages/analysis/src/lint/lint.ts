@@ -13,7 +13,8 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
-import { type InferredController, inferControllers } from '../cluster/controllers.ts'
+import type { InferredController } from '../cluster/controllers.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { ArgumentError } from '../errors.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
@@ -134,7 +135,10 @@ interface PartResult extends PartCoverage {
 function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions): PartResult {
   // `watchWithoutClass` is forced on, so that Ingresses without a class are checked too. The rule `ingress-of-nobody`
   // reports that they may not be served. It is skipped if the user has set that option, because they are served then.
-  const controllers = inferControllers(input, { ...options.ingress, watchWithoutClass: true })
+  const controllers = resolveCluster(input, {
+    ...options,
+    ingress: { ...options.ingress, watchWithoutClass: true },
+  }).controllers()
   const [main] = controllers
   const enabledRules = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
   const runOptions = { ...options, isComplete: options.isComplete === true || input.isCluster === true }

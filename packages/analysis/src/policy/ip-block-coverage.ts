@@ -2,9 +2,10 @@
 // peer whose exact address is not known. `block` is the ipBlock's `cidr`, and `excepted` is its `except` list.
 
 import { type Cidr, parseCidrSloppy } from '@kubewire/kube-model'
+import { privateNetworks } from '../cluster/networks.ts'
 
 /** How much of a set of addresses an `ipBlock` contains. */
-type Coverage = 'all' | 'none' | 'some'
+export type Coverage = 'all' | 'none' | 'some'
 
 const isSubnetOf = (inner: Cidr, outer: Cidr): boolean =>
   inner.family === outer.family && inner.first >= outer.first && inner.last <= outer.last
@@ -16,10 +17,6 @@ export function coverage(range: Cidr, block: Cidr, excepted: readonly Cidr[]): C
   return isSubnetOf(range, block) && !excepted.some((exception) => overlaps(exception, range)) ? 'all' : 'some'
 }
 
-/** The private address ranges of RFC 1918 and RFC 4193. */
-export const privateNetworks: readonly Cidr[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7'].flatMap(
-  (text) => parseCidrSloppy(text) ?? [],
-)
 /** The private ranges, plus the carrier-grade NAT, link-local and IPv4 loopback ranges. */
 const nonPublicNetworks = [
   ...privateNetworks,

@@ -1,6 +1,6 @@
 import { parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { privateNetworks } from './ip-block-coverage.ts'
+import { privateNetworks } from '../cluster/networks.ts'
 import { matchPeers, matchPorts, policyRulesOf, typicalDnsPod } from './network-policy.ts'
 
 const pod = (more = {}) => ({ namespace: 'shop', name: 'web', labels: { app: 'web' }, spec: {}, ...more })

@@ -14,9 +14,10 @@ import {
   selectorOf,
 } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { privateNetworks } from '../cluster/networks.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { declaredPorts } from '../input/pod-ports.ts'
-import { coverage, publicCoverage } from './ip-block-coverage.ts'
+import { type Coverage, coverage, publicCoverage } from './ip-block-coverage.ts'
 
 /** The fields of a networking.k8s.io/v1 NetworkPolicy that are evaluated. */
 export interface NetworkPolicy extends KubeObject {
@@ -64,14 +65,19 @@ export type FlowEnd =
   | { readonly kind: 'pod'; readonly pod: KnownPod; readonly ip?: Ip | undefined }
   /**
    * An address outside the Pod network; without `ip`, an unspecified public address. `isMasquerade` marks a node's
-   * address that replaces the client's after SNAT.
+   * address that replaces the client's after SNAT. With `isAddressAssumed`, only the family of `ip` is known.
    */
-  | { readonly kind: 'address'; readonly ip?: Ip | undefined; readonly isMasquerade?: boolean }
+  | {
+      readonly kind: 'address'
+      readonly ip?: Ip | undefined
+      readonly isMasquerade?: boolean
+      readonly isAddressAssumed?: boolean
+    }
   /**
    * A Pod that is not in the input, such as an ingress controller. It is assumed to be in a different namespace from
-   * the policy.
+   * the policy. With `mayBeExternal`, it may instead be a proxy of a cloud's load balancer.
    */
-  | { readonly kind: 'unseen'; readonly name: string; readonly ip?: Ip | undefined }
+  | { readonly kind: 'unseen'; readonly mayBeExternal?: boolean; readonly name: string; readonly ip?: Ip | undefined }
 
 /** A connection. `port` is the destination port after DNAT, and `protocol` is in upper case. */
 export interface Flow {
@@ -237,24 +243,41 @@ function matchIpBlock(ipBlock: IpBlock, remoteEnd: FlowEnd, environment: PolicyE
 
 /**
  * Reports whether the peer's address is in an `ipBlock`. If the address is unknown, the result is decided only if the
- * block contains all or none of its possible values: the Pod networks for a Pod, and the public addresses otherwise.
+ * block contains all or none of its possible values: the Pod networks for a Pod, the private ranges for a node, and the
+ * public addresses otherwise.
  */
 function matchAddress(ipBlock: IpBlock, remoteEnd: FlowEnd, { podNetworks }: PolicyEnvironment): PolicyMatch {
   const { cidr, block, excepted } = parseIpBlock(ipBlock)
   if (block === undefined) return false
-  // Of an address that was invented for a Pod, only the family counts.
-  const ip = remoteEnd.kind === 'pod' && remoteEnd.pod.isAddressAssumed ? undefined : remoteEnd.ip
+  const pod = remoteEnd.kind === 'pod' ? remoteEnd.pod : undefined
+  const isUnknownNode = remoteEnd.kind === 'address' && remoteEnd.isAddressAssumed
+  // Of an invented address, only the family counts.
+  const ip = pod?.isAddressAssumed || isUnknownNode ? undefined : remoteEnd.ip
   if (ip !== undefined) return contains(block, ip) && !excepted.some((exception) => contains(exception, ip))
   const isPod = remoteEnd.kind !== 'address'
   // Without an address, assume the family of the first Pod network for a Pod, and IPv4 otherwise.
   const family = remoteEnd.ip?.family ?? (isPod ? podNetworks[0]?.family : 4)
   if (block.family !== family) return false
-  const coverages = isPod
-    ? podNetworks.filter((range) => range.family === family).map((range) => coverage(range, block, excepted))
-    : [publicCoverage(block, excepted)]
-  if (coverages.every((covered) => covered === 'none')) return false
-  if (coverages.every((covered) => covered === 'all')) return true
-  return `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
+  const decide = (coverages: readonly Coverage[], subject: string, hint = ''): PolicyMatch => {
+    if (coverages.every((covered) => covered === 'none')) return false
+    return (
+      coverages.every((covered) => covered === 'all') || `it depends on whether ${subject} is in ipBlock ${cidr}${hint}`
+    )
+  }
+  const coveragesOf = (ranges: readonly Cidr[]): readonly Coverage[] =>
+    ranges.filter((range) => range.family === family).map((range) => coverage(range, block, excepted))
+  if (isUnknownNode || pod?.spec.hostNetwork)
+    return decide(coveragesOf(privateNetworks), "the node's address", ' (add the Nodes)')
+  if (!isPod) return decide([publicCoverage(block, excepted)], 'the address')
+  const asPod = decide(
+    coveragesOf(podNetworks),
+    "the Pod's address",
+    podNetworks === privateNetworks ? ' (set podCidr or networks.pods)' : '',
+  )
+  const mayBeExternal = remoteEnd.kind === 'unseen' && remoteEnd.mayBeExternal
+  return asPod === false && mayBeExternal
+    ? decide(['some'], remoteEnd.name, ' (add its workload, if it has one)')
+    : asPod
 }
 
 /** A typical CoreDNS Pod, which is assumed when the input has no DNS Pods. */

@@ -29,7 +29,7 @@ const allow = (...from) => policy('shop/allow', { ...app('api'), ingress: [{ fro
 
 /** `allowed`, `denied`, or `unknown` with the name of the object in doubt. By default, web calls api. */
 function decide(objects, { from = pod('web'), to = pod('api'), direction = 'ingress', isComplete, ...input } = {}) {
-  const index = buildPolicyIndex({ objects, snapshot: snapshotOf(objects), ...input }, isComplete)
+  const index = buildPolicyIndex({ objects, problems: [], snapshot: snapshotOf(objects), ...input }, isComplete)
   const { verdict, undecidedPolicy } = index.decide({ from, to, port: 8080, protocol: 'TCP' }, direction)
   if (typeof verdict === 'boolean') return verdict ? 'allowed' : 'denied'
   expect(verdict).toMatch(/\w/)
@@ -72,10 +72,11 @@ describe('NetworkPolicies', () => {
   it('says which policies and rules decided', () => {
     const objects = [denyAll, allow(app('db')), policy('shop/other', app('db'))]
     const flow = { from: pod('web'), to: pod('api'), port: 80, protocol: 'TCP' }
-    const { isolatingPolicies, ruleResults } = buildPolicyIndex({ objects, snapshot: snapshotOf([]) }).decide(
-      flow,
-      'ingress',
-    )
+    const { isolatingPolicies, ruleResults } = buildPolicyIndex({
+      objects,
+      problems: [],
+      snapshot: snapshotOf([]),
+    }).decide(flow, 'ingress')
     expect(isolatingPolicies.map(({ metadata }) => metadata.name)).toEqual(['deny', 'allow'])
     expect(ruleResults).toMatchObject([{ rule: { path: 'spec.ingress[0]' }, peersMatch: false, portsMatch: true }])
   })

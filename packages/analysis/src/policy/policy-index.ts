@@ -4,21 +4,13 @@
 // Every result here is a `PolicyMatch`: `true`, `false`, or, if it is undecided, a sentence that says what it depends
 // on. A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
-import {
-  groupBy,
-  type KubeObject,
-  keyOf,
-  type Node,
-  parseCidr,
-  printRef,
-  withDefaultNamespace,
-} from '@kubewire/kube-model'
+import { groupBy, type KubeObject, keyOf, type Node, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { resolveCluster, type SimulatedCluster } from '../cluster/resolve-cluster.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { hasAllOfKind } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
-import { privateNetworks } from './ip-block-coverage.ts'
 import {
   allMatch,
   type Direction,
@@ -104,7 +96,8 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
     const [firstLabel] = Object.entries(spec?.podSelector?.matchLabels ?? {})
     return labelKey(metadata?.namespace, firstLabel)
   })
-  const environment = buildPolicyEnvironment(input, isComplete)
+  const cluster = resolveCluster(input, { isComplete })
+  const environment = buildPolicyEnvironment(cluster)
   const isolatingPoliciesOf = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] => {
     const keys = [labelKey(namespace), ...Object.entries(labels).map((label) => labelKey(namespace, label))]
     return keys
@@ -128,6 +121,10 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
     const [undecided] = undecidedByUnknownPolicies(unevaluated, pod, direction)
     if (undecided !== undefined) return undecided
     if (policies.length === 0) return { verdict: true }
+    for (const policy of policies) {
+      const [doubt] = cluster.doubts.objects([refOf(policy)])
+      if (doubt !== undefined) return { verdict: doubt.what, undecidedPolicy: policy }
+    }
     // No rule allows the connection for certain, so look for an undecided one.
     const undecidedIndex = results.findIndex((one) => one !== false)
     if (undecidedIndex >= 0)
@@ -184,22 +181,19 @@ function matchOwnNode({ snapshot }: Input, pod: KnownPod, client: FlowEnd): Poli
 }
 
 /** Collects what rules are matched against: the labels of namespaces and, for `ipBlock`, the Pod CIDRs. */
-function buildPolicyEnvironment(input: Input, isComplete: boolean): PolicyEnvironment {
+function buildPolicyEnvironment({ input, isComplete, networks }: SimulatedCluster): PolicyEnvironment {
   const namespaces = new Map(
     input.objects
       .filter(({ kind }) => kind === 'Namespace')
       .map(({ metadata }) => [metadata?.name, metadata?.labels ?? {}]),
   )
-  const networksOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : [])
-  const podNetworks = [...(input.podCidrs ?? []), ...[...input.snapshot.nodes].flatMap(networksOf)].flatMap(
-    (text) => parseCidr(text) ?? [],
-  )
+
   const hasCilium = input.objects.some(
     ({ apiVersion, metadata }) => apiVersion?.startsWith('cilium.io/') || metadata?.labels?.['k8s-app'] === 'cilium',
   )
   return {
     namespaceLabels: (name) => namespaces.get(name) ?? (hasAllOfKind(input, isComplete, 'Namespace') ? {} : undefined),
-    podNetworks: podNetworks.length > 0 ? podNetworks : privateNetworks,
+    podNetworks: networks().possiblePods,
     ipBlockCaveat: hasCilium
       ? 'only an ipBlock matches the Pod, and Cilium by default does not match Pods by address'
       : undefined,

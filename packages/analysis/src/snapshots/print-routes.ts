@@ -19,7 +19,8 @@ import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
 import { controllerConfigMaps, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
-import { type InferredController, inferControllers } from '../cluster/controllers.ts'
+import type { InferredController } from '../cluster/controllers.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { printFlowYaml } from '../engine/edit.ts'
 import { type IngressPathRule, listIngressPathRules } from '../engine/ingress/ingress-rules.ts'
 import { createServedPathLister, type ServedPath } from '../engine/ingress/served-paths.ts'
@@ -50,7 +51,7 @@ type IngressRefusal = 'rejected' | 'denied'
 export function printRoutes(input: Input, options: IngressOptions = {}): string {
   const { objects, skipped = [] } = input
   const snapshot: GatewaySnapshot = input.snapshot
-  const controllers = inferControllers(input, options)
+  const controllers = resolveCluster(input, { ingress: options }).controllers()
   const errorsOf = createGatewayErrorLister(snapshot, controllers[0])
   const servedPathsOf = createServedPathLister(input, options)
   const refusalOf = createRefusalFinder(controllers, servedPathsOf)

@@ -88,7 +88,11 @@ function inputOf(objects: readonly KubeObject[], { isCluster, hiddenKinds, skipp
 /** Runs `explain` without simulating fixes and without lint, which take most of its time. */
 async function explainWithoutFixes(input: Input, question: Question, options: ExplainOptions): Promise<Diagnosis> {
   const context = createExplainContext(input, options)
-  return buildDiagnosis(context, question.to, accountForUnreadInput(input, await followConnection(context, question)))
+  return buildDiagnosis(
+    context,
+    question.to,
+    accountForUnreadInput(context.cluster, await followConnection(context, question)),
+  )
 }
 
 /** Summarizes a diagnosis under the keys of `CaseExpectations`, plus `outcome` and the malformed texts (`flaws`). */

@@ -2,8 +2,9 @@
 // hints on why a name does not resolve.
 
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
-import { type Corefile, corefileOf } from '../cluster/corefile.ts'
+import type { Corefile } from '../cluster/corefile.ts'
 import { createClusterDns, plainDnsListener } from '../cluster/dns-server.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/connection-end.ts'
@@ -40,7 +41,10 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
     snapshot,
     notes,
   } = resolveClientOrDestination(lookup.client ?? '', input, lookup.namespace || input.namespace)
-  const { server, problems } = createClusterDns(snapshot, lookup.corefile ?? corefileOf(snapshot))
+  const { server, problems } = createClusterDns(
+    snapshot,
+    resolveCluster(input, { corefile: lookup.corefile }).dns().corefile,
+  )
   try {
     const listener = plainDnsListener(server)
     const lookupResult = await simulateLookup(listener, snapshot, { name, type, client })

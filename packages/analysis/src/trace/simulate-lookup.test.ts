@@ -1,12 +1,12 @@
 import { emptySnapshot, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { corefileOf } from '../cluster/corefile.ts'
+import { resolveCorefile } from '../cluster/corefile.ts'
 import { createClusterDns, plainDnsListener } from '../cluster/dns-server.ts'
 import { externalCnameHints } from './hints/name-hints.ts'
 import { explainLookupResult, simulateLookup } from './simulate-lookup.ts'
 
-async function what(name: string, corefile = corefileOf(emptySnapshot).text): Promise<string> {
+async function what(name: string, corefile = resolveCorefile(emptySnapshot).corefile.text): Promise<string> {
   const { server } = createClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })
   const question = { name, type: 'A', client: '' }
   const answer = explainLookupResult(await simulateLookup(plainDnsListener(server), emptySnapshot, question))
@@ -30,7 +30,7 @@ test.each([
 test('an alias of a name of elsewhere says where its chain ends', async () => {
   const away = service('shop/away', { type: 'ExternalName', externalName: 'api.example.com' })
   const snapshot = snapshotOf([away, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } }])
-  const { server } = createClusterDns(snapshot, corefileOf(snapshot))
+  const { server } = createClusterDns(snapshot, resolveCorefile(snapshot).corefile)
   const question = { name: 'away.shop.svc.cluster.local', type: 'A', client: '' }
   const { attempts } = await simulateLookup(plainDnsListener(server), snapshot, question)
   server.close()
@@ -43,7 +43,7 @@ test('an alias of a name of elsewhere says where its chain ends', async () => {
 test('the zone names its own servers by the Service of the cluster', async () => {
   const dns = service('kube-system/kube-dns', { clusterIP: '10.96.0.10', clusterIPs: ['10.96.0.10'] })
   const snapshot = snapshotOf([namespace('kube-system'), dns, endpointSlice('kube-system/kube-dns', ['10.244.1.53'])])
-  const { server } = createClusterDns(snapshot, corefileOf(snapshot))
+  const { server } = createClusterDns(snapshot, resolveCorefile(snapshot).corefile)
   const { attempts } = await simulateLookup(plainDnsListener(server), snapshot, {
     name: 'cluster.local',
     type: 'NS',

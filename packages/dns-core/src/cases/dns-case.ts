@@ -54,7 +54,7 @@ export interface DnsCase {
   /** The objects that exist at the start. */
   readonly cluster: readonly KubeObject[]
   readonly corefile: string
-  /** The contents of the files in the directory `{{dir}}`, by file name. */
+  /** The files in `{{dir}}`, by file name. Only those with an absolute path can be imported. */
   readonly files: { readonly [name: string]: string }
   /** The environment variables that the Corefile can refer to. */
   readonly env: { readonly [name: string]: string }

@@ -6,6 +6,7 @@
 // queries to this same server's block on port 5353, whatever the address.
 
 import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-model'
+import { findImportedFiles } from '@kubewire/kube-model/internal'
 import type { ObjectSink, Ports } from '../chain/ports.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import { HotAnswers } from '../hot/hot-answers.ts'
@@ -27,9 +28,13 @@ import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from 
 /** The values of the Corefile placeholders `{{port}}` and `{{port2}}`. */
 const listenerPorts = { port: 53, port2: 5353 }
 
-/** Creates a bench whose servers run in this process, with a simulated clock. */
-export function createLibraryBench(): CaseServerBench {
-  return { start: async (dnsCase) => startLibrary(dnsCase), close: async () => {} }
+/**
+ * Creates a bench whose servers run in this process, with a simulated clock.
+ *
+ * @param stepSeconds - how far each step advances the clock
+ */
+export function createLibraryBench(stepSeconds = 3): CaseServerBench {
+  return { start: async (dnsCase) => startLibrary(dnsCase, stepSeconds), close: async () => {} }
 }
 
 /** The watch of one kubernetes plugin: which objects it wants, and the index of DNS names that they are fed into. */
@@ -38,7 +43,7 @@ interface IndexWatch {
   readonly index: ZoneIndex
 }
 
-function startLibrary(dnsCase: DnsCase): CaseServer {
+function startLibrary(dnsCase: DnsCase, stepSeconds: number): CaseServer {
   const objects = new Map<string, KubeObject>(dnsCase.cluster.map((object) => [idOf(object), object]))
   // The kubernetes plugin receives objects through a zone index, which `watches` records. Other plugins receive them
   // through an `ObjectSink`, which `sinks` maps to the resource that it watches.
@@ -51,7 +56,10 @@ function startLibrary(dnsCase: DnsCase): CaseServer {
     fileName: 'Corefile',
     root: '/case',
     defaultPort: 53,
-    surroundings: { environment: (name) => dnsCase.env[name], files: { read: () => [] } },
+    surroundings: {
+      environment: (name) => dnsCase.env[name],
+      files: { read: (pattern, from) => findImportedFiles(dnsCase.files, pattern, from) },
+    },
   })
   if (plans.problems.length > 0) throw new Error(plans.problems.map(printCorefileProblem).join('\n'))
   // The fast path: stored response bytes, with which the real server answers repeated queries without running plugins.
@@ -63,7 +71,9 @@ function startLibrary(dnsCase: DnsCase): CaseServer {
   const inMemoryIo: Ports = {
     ...plainPorts({
       localAddresses: dnsCase.serverAddresses,
-      files: Object.fromEntries(Object.entries(dnsCase.files).map(([name, text]) => [`/case/${name}`, text])),
+      files: Object.fromEntries(
+        Object.entries(dnsCase.files).map(([name, text]) => [name.startsWith('/') ? name : `/case/${name}`, text]),
+      ),
     }),
     nowMs: () => clock.nowMs,
     watchCluster: (request, index) => {
@@ -76,14 +86,18 @@ function startLibrary(dnsCase: DnsCase): CaseServer {
       if (!dnsCase.noApiServer) fillSink(resource, sink, snapshotOf(objects.values()), objects.values())
       return { close: () => {} }
     },
-    exchange: async (upstream, query) => exchangeInProcess(listenerAt(upstream.port), query),
+    // An upstream on port 53 is another server. Sending its queries here would loop.
+    exchange: async ({ port }, query) =>
+      exchangeInProcess(port === listenerPorts.port ? undefined : listenerAt(port), query),
   }
   server = createDnsServer(plans.value, inMemoryIo)
+  // A Service may map port 53 to another.
+  const mainListener = listenerAt(listenerPorts.port) ?? server.listeners.find(({ scheme }) => scheme === 'dns')
   return {
-    ask: (query) => queryListener(listenerAt(listenerPorts.port), preEncoded, query),
+    ask: (query) => queryListener(mainListener, preEncoded, query),
     async change(step) {
       // SOA serials are timestamps in seconds, so time must pass for a change to increase the serial.
-      clock.nowMs += 3000
+      clock.nowMs += stepSeconds * 1000
       for (const change of changesOf(step, objects)) {
         updateSinks(sinks, change)
         updateIndexes(watches, change, clock.nowMs)

@@ -14,12 +14,13 @@ import {
   contains,
   familyBits,
   type Ip,
+  parseCidr,
   parseIp,
   quoteFound,
   snapshotOf,
 } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { type MatchResult, normalizeMatcherInput } from '@kubewire/kube-model/internal'
+import { type MatchResult, normalizeMatcherInput, usualPodCidrs } from '@kubewire/kube-model/internal'
 import { explainPacket } from '../explain.ts'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
@@ -103,9 +104,8 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
 }
 
 /**
- * Matches a client whose address may or may not be a Pod's. The test passes if it does for a client that is not a Pod
- * and uses the cluster IP. If it passes only for a Pod, or only through the load balancer, it is inconclusive, so this
- * throws.
+ * Matches a client whose address may or may not be a Pod's. It throws if the result differs between the cluster IP
+ * and the load balancer, or if the test passes only for a Pod.
  */
 function matchAmbiguousClient(
   source: Ip,
@@ -113,9 +113,10 @@ function matchAmbiguousClient(
   match: (client: Client) => MatchResult,
 ): MatchResult {
   const result = match({ source, isPod: false, usesLoadBalancer: false })
-  if (result.pass) return result
-  const passesAsPod = match({ source, isPod: true, usesLoadBalancer: false }).pass
-  if (passesAsPod || match({ source, isPod: false, usesLoadBalancer: true }).pass)
+  const isLikelyPod = usualPodCidrs.flatMap((text) => parseCidr(text) ?? []).some((cidr) => contains(cidr, source))
+  if (result.pass && isLikelyPod) return result
+  const passesOnlyAsPod = !result.pass && match({ source, isPod: true, usesLoadBalancer: false }).pass
+  if (passesOnlyAsPod || match({ source, isPod: false, usesLoadBalancer: true }).pass !== result.pass)
     throw new Error(`where ${from} → ${to} lands is not known: it depends on whether ${from} is a Pod; pass podCidr`)
   return result
 }
@@ -162,11 +163,18 @@ function matchPacketFromClient(
   // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. The
   // exception is a passing test that expects `rejected`: it states that the Service is meant to have no endpoints.
   const mayBeInconclusive = actualResults.includes('dropped') || (actualResults.includes('rejected') && !pass)
-  if (mayBeInconclusive && rules === undefined && service) {
-    const isExternal = placeholderService !== undefined
-    const reason = whyFailureIsInconclusive(service, snapshot, problems, setup, isExternal)
-    if (reason !== undefined) throw new Error(`where ${from} → ${to} lands is not known: ${reason}`)
-  }
+  const otherKind = isNodeUnderTest(from, setup) ? 'node' : 'external'
+  const packet = {
+    from: { kind: isPod ? 'pod' : otherKind, ip: source.text },
+    to: { ip: destination.ip.text, port: destination.port, protocol },
+    service: placeholderService,
+  } as const
+  const reason =
+    setup.doubtAboutPacket?.(packet, pass) ??
+    (mayBeInconclusive &&
+      service &&
+      whyFailureIsInconclusive(service, snapshot, problems, setup, placeholderService !== undefined))
+  if (reason && rules === undefined) throw new Error(`where ${from} → ${to} lands is not known: ${reason}`)
   const message = (): string => {
     const resultsWithPodNames = actualResults.map((result) => withPodName(result, snapshot)).join(' ')
     const summary = `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${resultsWithPodNames} with its ${isMasqueraded ? 'source rewritten' : 'own source'}`

@@ -9,6 +9,7 @@ import {
   parseCidr,
   parseIp,
   quoteFound,
+  type Service,
   zoneLabel,
 } from '@kubewire/kube-model'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
@@ -33,6 +34,18 @@ export interface PacketSetup {
   readonly isComplete?: boolean
   /** kube-proxy's settings. They override those that are derived from the objects. */
   readonly options?: Partial<ProxyOptions>
+  /**
+   * Returns why a real node might treat the packet differently; `toDeliver` then throws. `isMet` says whether the result
+   * was the expected one. `service` is set if the destination is a placeholder for its load balancer.
+   */
+  doubtAboutPacket?(
+    packet: {
+      readonly from: { readonly kind: 'node' | 'pod' | 'external'; readonly ip: string }
+      readonly to: { readonly ip: string; readonly port: number; readonly protocol: string }
+      readonly service?: Service | undefined
+    },
+    isMet: boolean,
+  ): string | undefined
 }
 
 export const defaultNodeAddress = '192.0.2.11'

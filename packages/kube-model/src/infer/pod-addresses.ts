@@ -4,6 +4,9 @@ import type { KubeObject } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'
 import { hashToFreeNumber } from './stable-number.ts'
 
+/** The default Pod CIDRs of flannel, kind and k3s. They contain the placeholders. */
+export const usualPodCidrs: readonly string[] = ['10.244.0.0/16', '10.42.0.0/16', 'fd00:10:244::/48']
+
 // The number of addresses in the placeholder range: the upper half of 10.244.0.0/16, minus its last 256 addresses.
 const podAddressCount = 0x7f00
 

@@ -1,5 +1,5 @@
-// Detects Ingresses and Gateway API routes of other controllers that may serve a host. The test helper `ingressOf`
-// simulates requests to only one controller, so it reports its result for such a host as uncertain.
+// Detects Ingresses and Gateway API routes of other controllers that may serve a host. A test that simulates
+// only one controller has no certain result for such a host.
 import { type ClusterSnapshot, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'

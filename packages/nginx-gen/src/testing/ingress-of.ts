@@ -1,12 +1,13 @@
 // `ingressOf`, which simulates an ingress controller for objects in memory, so that a test can check how requests are
 // served.
 
-import { type AnyObject, keyOf, type Problem } from '@kubewire/kube-model'
+import { type AnyObject, type ClusterSnapshot, keyOf, type Problem } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { normalizeMatcherInput, withoutUndefined } from '@kubewire/kube-model/internal'
 import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
+import { imageModules } from '../read/flags/image-modules.ts'
 import { inferControllerOptions } from '../read/flags/infer-options.ts'
 import type { Model } from '../read/model/model.ts'
 import { findOtherControllerRule } from '../simulate/other-claims.ts'
@@ -28,6 +29,8 @@ export interface IngressUnderTest {
    * `trace` is the result of simulating the request. `isServed` says whether a rule of this controller matches it.
    */
   doubt?(request: SimulatedRequest, trace: Trace, isServed: boolean): string | undefined
+  /** Like `doubt`, but the reason holds even if the result is the expected one. `ingressOf` does not provide it. */
+  whyUndecided?(request: SimulatedRequest): string | undefined
   /**
    * Returns simulations of the same objects in other orders of creation, if their ages are unknown and could affect the
    * request: when Ingresses conflict, the oldest wins. `ingressOf` does not provide this method.
@@ -66,16 +69,11 @@ export function ingressOf(
     refused: rejected,
   } = translateCluster(inferred.snapshot, {
     gateway: offlineGatewayOptions,
+    modules: imageModules(inferred.snapshot),
     ...flags,
   })
   return {
-    model,
-    problems: [...problems, ...inferred.problems],
-    servicePorts: [...inferred.snapshot.services].flatMap((service) =>
-      (service.spec?.ports ?? []).map(({ port, name }) =>
-        [port, name ?? port].map((numberOrName) => `${keyOf(service)}:${numberOrName}`),
-      ),
-    ),
+    ...ingressUnderTest(inferred.snapshot, model, [...problems, ...inferred.problems]),
     doubt: ({ host }, _, isServed) => {
       const name = host.replace(/:\d+$/, '').toLowerCase()
       const otherRule = isAlone
@@ -83,6 +81,23 @@ export function ingressOf(
         : findOtherControllerRule(inferred.snapshot, model, [...accepted, ...rejected], name, isServed)
       return otherRule && `${otherRule} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
     },
+  }
+}
+
+/** Wraps the model to which `snapshot` was translated. */
+export function ingressUnderTest(
+  snapshot: ClusterSnapshot,
+  model: Model,
+  problems: readonly Problem[],
+): IngressUnderTest {
+  return {
+    model,
+    problems,
+    servicePorts: [...snapshot.services].flatMap((service) =>
+      (service.spec?.ports ?? []).map(({ port, name }) =>
+        [port, name ?? port].map((numberOrName) => `${keyOf(service)}:${numberOrName}`),
+      ),
+    ),
     // There is one branch for each weighted backend that the request may go to.
     request: (request) => simulateController(model, readRequest(request)).branches[0].trace,
   }

@@ -59,6 +59,8 @@ function throwIfInconclusive(
   { gatewayTrace, branches }: ReturnType<typeof simulateController>,
   pass: boolean,
 ): void {
+  const undecided = controller.whyUndecided?.(request)
+  if (undecided !== undefined) throw new Error(`the answer is not known: ${undecided}`)
   const [{ trace: firstTrace, decision }] = branches
   const matchesRouteOrIngress = gatewayTrace
     ? gatewayTrace.rules.length > 0

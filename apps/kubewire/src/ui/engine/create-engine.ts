@@ -6,14 +6,13 @@
 
 import type { Input, RuleFinding } from '@kubewire/analysis'
 import {
-  corefileOf,
   createClusterDns,
   createServedPathLister,
   createServiceCallersLookup,
   gatewayRoutesOf,
-  inferMainController,
   isReportedByLint,
   podIndex,
+  resolveCluster,
   resolveOtherGateways,
   servedRules,
   servedStreams,
@@ -29,6 +28,7 @@ import {
 } from '@kubewire/kube-model'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { appliedObjects, assumedPods, manifestSnapshot } from '@kubewire/kube-model/infer'
+import { once } from '@kubewire/kube-model/internal'
 import type { ClusterDocument } from '../cluster-document.ts'
 import { createObjectIndex } from '../path/object-index.ts'
 import type { TraceResult } from '../path/path.ts'
@@ -39,7 +39,7 @@ import { daemonProblems, uniqueProblems } from './problems.ts'
 import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
 import { type ServiceSurvey, surveyService } from './survey-service.ts'
 import { printClient, type TraceRequest } from './trace-request.ts'
-import { simulateExternalClient, trace } from './traces.ts'
+import { explainOptionsOf, simulateExternalClient, trace } from './traces.ts'
 
 /** The operations that the page can request. */
 export interface Engine {
@@ -74,16 +74,18 @@ export function createEngine(document: ClusterDocument): Engine {
     problems: document.problems,
     positions: new Map(),
     skipped: document.skipped ?? [],
+    podCidrs: flags['cluster-cidr'],
     ...(document.partial ? { partial: document.partial } : {}),
   }
   // Omit the problems that are also lint findings, so that the page does not list them twice.
   const inputProblems = [...document.problems.filter((problem) => !isReportedByLint(problem)), ...assumptions]
+  const cluster = resolveCluster(input, explainOptionsOf(document))
   const context: EngineContext = {
     document,
     input,
     objectIndex: once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects)))),
-    dns: once(() => createClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot))),
-    ingressTranslation: once(() => inferMainController(input, flags.ingressOptions).translation),
+    dns: once(() => createClusterDns(snapshot, cluster.dns().corefile)),
+    ingressTranslation: once(() => cluster.controller().translation),
     rulesetCache: new Map(),
   }
   const ingressPaths = sortedObjects(snapshot.ingresses).flatMap(createServedPathLister(input, flags.ingressOptions))
@@ -136,12 +138,4 @@ function findInputObject({ objects, snapshot }: Input, { kind, namespace, name }
   const isWanted = (object: KubeObject): boolean =>
     object.kind === kind && object.metadata?.name === name && (object.metadata.namespace ?? namespace) === namespace
   return objects.findLast(isWanted) ?? (snapshot as GatewaySnapshot)[collection]?.get(name, namespace)
-}
-
-function once<T>(make: () => T): () => T {
-  let made: { readonly value: T } | undefined
-  return () => {
-    made ??= { value: make() }
-    return made.value
-  }
 }

@@ -63,8 +63,11 @@ async function traceEndToEnd(
   return buildEndToEndResult(from, to, diagnosis)
 }
 
-function explainOptionsOf({ flags }: ClusterDocument): NonNullable<Parameters<typeof explain>[2]> {
-  return { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
+export function explainOptionsOf({
+  flags,
+  isComplete = false,
+}: ClusterDocument): NonNullable<Parameters<typeof explain>[2]> {
+  return { isComplete, ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
 }
 
 async function traceDnsQuery(

@@ -16,6 +16,7 @@ import { classifyDifference } from '../classify/classify.ts'
 import { buildWitness, type SampleDescription } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import { answerFromEndpoints, answerFromHops } from '../evaluate/connection-answers.ts'
+import { findLostNames } from '../evaluate/name-answers.ts'
 import type { EffectChange } from '../report/effect.ts'
 import { chooseConnectionChecks } from '../samples/connection-checks.ts'
 import { workloadIndexOf } from '../samples/workloads.ts'
@@ -50,8 +51,15 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
       newAnswer,
     )
   })
+  const nameEntries = findLostNames(before.cluster, after.cluster).flatMap(
+    ({ service, name, oldAnswer, newAnswer }) => {
+      const subject = printRef(refOf(service, 'Service'))
+      const sample = { subject, question: `the name ${name}`, client: 'a Pod', request: `a DNS query for ${name}` }
+      return buildConnectionEntries(inputs, sample, oldAnswer, newAnswer)
+    },
+  )
   return {
-    entries: [...lostEndpointEntries(inputs), ...simulatedEntries, ...unverifiablePortEntries(inputs)],
+    entries: [...lostEndpointEntries(inputs), ...nameEntries, ...simulatedEntries, ...unverifiablePortEntries(inputs)],
     notCompared:
       omittedUrlCount === 0 ? [] : [`the verdicts of ${omittedUrlCount} more URLs in the changed namespaces`],
   }

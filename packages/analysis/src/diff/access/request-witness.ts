@@ -4,7 +4,7 @@
 
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
+import { resolveCluster } from '../../cluster/resolve-cluster.ts'
 import { printClient, printCredentials } from '../../engine/clients/client.ts'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import type { Input } from '../../input/input.ts'
@@ -63,7 +63,8 @@ export function buildRequestWitness(
  * Reports whether the answer relies on an assumption that `diff` makes and `explain` does not: a Service that is
  * missing from the files, or a controller that allows snippets.
  */
-function reliesOnDiffAssumptions({ snapshot }: Input, { backends = [], objects = [] }: AccessAnswer): boolean {
+function reliesOnDiffAssumptions(input: Input, { backends = [], objects = [] }: AccessAnswer): boolean {
+  const { snapshot } = input
   const lacksService = backends.some(({ service }) => {
     // `service` is `namespace/name`, followed by a space and the external name for an ExternalName Service.
     const [namespace, name = ''] = service.split(/[/ ]/)
@@ -73,5 +74,11 @@ function reliesOnDiffAssumptions({ snapshot }: Input, { backends = [], objects =
     const ingress = kind === 'Ingress' ? snapshot.ingresses.get(name, namespace) : undefined
     return Object.keys(ingress?.metadata?.annotations ?? {}).some((key) => key.endsWith('-snippet'))
   })
-  return lacksService || (hasSnippet && controllerConfigMaps(snapshot).length === 0)
+  return (
+    lacksService ||
+    (hasSnippet &&
+      resolveCluster(input)
+        .controllers()
+        .some(({ doubtfulIngresses }) => doubtfulIngresses.length > 0))
+  )
 }

@@ -2,14 +2,14 @@
 // and Secrets, and the output of an Ingress converter has only Gateways and routes, so the same assumed objects are
 // added to both sides.
 
-import { type ConfigMap, type Ingress, type KubeObject, printRef } from '@kubewire/kube-model'
+import { type Ingress, type KubeObject, printRef } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
-import { type InferredController, inferMainController, otherNginxClasses } from '../../cluster/controllers.ts'
+import { type InferredController, otherNginxClasses } from '../../cluster/controllers.ts'
+import { resolveCluster, type SimulatedCluster } from '../../cluster/resolve-cluster.ts'
 import { nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
@@ -62,11 +62,11 @@ export function prepareDiffSides(
   isMigration: boolean = isGatewayApiMigration(inputs),
 ): readonly [DiffSide, DiffSide] {
   const ingresses = inputs.flatMap(({ snapshot }) => [...snapshot.ingresses])
-  const hasControllerConfigMap = inputs.some(({ snapshot }) => controllerConfigMaps(snapshot).length > 0)
+
   // `vendorAnnotations` lists the keys of the annotations that a controller may act on.
   const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
   const assumedObjects: KubeObject[] = [...assumedServices(inputs), ...buildAssumedSecrets(inputs)]
-  if (hasSnippet && !hasControllerConfigMap) assumedObjects.push(snippetEnablingConfigMap)
+
   // `isAnalysedKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for
   // example.
   if (isMigration)
@@ -76,7 +76,15 @@ export function prepareDiffSides(
   // All Ingresses without a class count as served in a migration, or if one of them has ingress-nginx annotations.
   const servesIngressesWithoutClass = isMigration || ingresses.some(isClasslessNginxIngress)
   const flags = servesIngressesWithoutClass ? { watchWithoutClass: true, ...withoutUndefined(options) } : options
-  return [buildDiffSide(inputs[0], assumedObjects, flags), buildDiffSide(inputs[1], assumedObjects, flags)]
+  // Changes to the protections of a rejected Ingress would go unnoticed. But if only one side has the controller's
+  // ConfigMap, its absence is the change.
+  const lacksConfigMap = (input: Input): boolean =>
+    resolveCluster(input, { ingress: options }).controller().unknownSettings.configMap
+  const assumesSnippets = hasSnippet && lacksConfigMap(inputs[0]) === lacksConfigMap(inputs[1])
+  return [
+    buildDiffSide(inputs[0], assumedObjects, flags, assumesSnippets),
+    buildDiffSide(inputs[1], assumedObjects, flags, assumesSnippets),
+  ]
 }
 
 function isClasslessNginxIngress(ingress: Ingress): boolean {
@@ -85,14 +93,20 @@ function isClasslessNginxIngress(ingress: Ingress): boolean {
   )
 }
 
-function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], options: IngressOptions): DiffSide {
+function buildDiffSide(
+  input: Input,
+  assumedObjects: readonly KubeObject[],
+  options: IngressOptions,
+  assumesSnippets: boolean,
+): DiffSide {
   // Of two objects with the same kind and name the last one counts, so the input's own objects override the added ones.
   const completed =
     assumedObjects.length === 0 ? input : toInput([...assumedObjects, ...input.objects.filter(isAnalysedKind)])
-  // `inferMainController` translates the objects into an nginx model. `initialController` shows which classes and
-  // Gateways are handled with the given options. `controller`, below, serves the Gateways of every class
-  // (`assumedClasses`).
-  const initialController = inferMainController(completed, options)
+  const clusterWith = (ingress: IngressOptions): SimulatedCluster =>
+    resolveCluster(completed, { ingress, assumesSnippets })
+  // `initialController` shows which classes and Gateways are handled with the given options. `controller`, below, serves
+  // the Gateways of every class (`assumedClasses`).
+  const initialController = clusterWith(options).controller()
   const classes = options.ingressClass === undefined ? otherNginxClasses(initialController) : []
   // If the controller accepts no Ingress, the first other class that appears to be ingress-nginx becomes the main one.
   const mainClass = initialController.translation.accepted.length === 0 ? classes[0] : undefined
@@ -101,11 +115,10 @@ function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], opti
     ...(mainClass !== undefined && { ingressClass: mainClass }),
     ...(hasGatewayObjects(input) && { gateway: { ...offlineGatewayOptions, assumedClasses: ['*'] } }),
   }
-  const controller = inferMainController(completed, flags)
+  const controller = clusterWith(flags).controller()
   const foreignGateways = findForeignGateways(initialController, controller)
   const model = controller.translation.value
-  // Only the main controller takes the Ingresses without a class.
-  const { watchWithoutClass: _takenByMain, ...otherControllerOptions } = options
+
   return {
     ...controller,
     input,
@@ -113,12 +126,8 @@ function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], opti
     foreignGateways,
     // `configMap: ''` builds the model without any ConfigMap.
     foreignGatewayModel:
-      foreignGateways.size === 0
-        ? model
-        : inferMainController(completed, { ...flags, configMap: '' }).translation.value,
-    otherControllers: classes
-      .filter((name) => name !== mainClass)
-      .map((ingressClass) => inferMainController(completed, { ...otherControllerOptions, ingressClass })),
+      foreignGateways.size === 0 ? model : clusterWith({ ...flags, configMap: '' }).replacement().translation.value,
+    otherControllers: classes.filter((name) => name !== mainClass).map(clusterWith(options).controllerOf),
   }
 }
 
@@ -131,13 +140,4 @@ function findForeignGateways(
     translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
   const handledGateways = new Set(gatewaysOf(asConfigured))
   return new Set(gatewaysOf(servingAllClasses).filter((name) => !handledGateways.has(name)))
-}
-
-// The controller ConfigMap that is assumed if the input has snippets but no ConfigMap. Without it an Ingress with a
-// snippet would be rejected, and changes to its protections would go unnoticed.
-const snippetEnablingConfigMap: ConfigMap = {
-  apiVersion: 'v1',
-  kind: 'ConfigMap',
-  metadata: { namespace: 'ingress-nginx', name: 'ingress-nginx-controller' },
-  data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
 }

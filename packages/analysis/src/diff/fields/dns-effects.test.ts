@@ -5,7 +5,7 @@ import { configMap, endpointSlice, service } from '../../testing/objects.ts'
 import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, corefile) =>
-  summarizeChanges(dnsChanges(...[before, after].map((objects) => toInput([objects].flat()).snapshot), corefile))
+  summarizeChanges(dnsChanges(...[before, after].map((objects) => toInput([objects].flat())), corefile))
 
 describe('records', () => {
   const ports = [{ name: 'http', port: 80, protocol: 'TCP' }]

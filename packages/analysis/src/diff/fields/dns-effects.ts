@@ -3,8 +3,10 @@
 
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { type Corefile, corefileOf } from '../../cluster/corefile.ts'
+import type { Corefile } from '../../cluster/corefile.ts'
 import { createClusterDns, forwardLookupZones } from '../../cluster/dns-server.ts'
+import { resolveCluster, type SimulatedCluster } from '../../cluster/resolve-cluster.ts'
+import type { Input } from '../../input/input.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange } from '../report/effect.ts'
 import { k8sGatewayEffects } from './hostname-effects.ts'
@@ -15,20 +17,20 @@ import { k8sGatewayEffects } from './hostname-effects.ts'
  * upstream or rewrite. `plugins` defines any plugins that the Corefile uses and that are not built in.
  */
 export function dnsChanges(
-  before: ClusterSnapshot,
-  after: ClusterSnapshot,
+  before: Input,
+  after: Input,
   corefile?: Corefile,
   plugins: Corefile['plugins'] = corefile?.plugins,
 ): readonly EffectChange[] {
-  const corefileFor = (snapshot: ClusterSnapshot): Corefile => ({ ...(corefile ?? corefileOf(snapshot)), plugins })
+  const clusterOf = (input: Input): SimulatedCluster => resolveCluster(input, { corefile, dnsPlugins: plugins })
   const changesIn = (zonesOf: typeof forwardLookupZones): readonly EffectChange[] =>
-    diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
+    diffEffects(dnsEffects(clusterOf(before), zonesOf), dnsEffects(clusterOf(after), zonesOf))
   // `forwardLookupZones` lists the cluster's zones without the reverse ones, and `listClusterZones` lists all of them.
   const forwardZoneChanges = changesIn(forwardLookupZones)
   // The reverse zones (PTR records) mostly repeat the other zones, so they are compared only if those have no
   // difference.
   return [
-    ...(corefile === undefined ? corednsConfigMapChanges(before, after) : []),
+    ...(corefile === undefined ? corednsConfigMapChanges(before.snapshot, after.snapshot) : []),
     ...(forwardZoneChanges.length > 0 ? forwardZoneChanges : changesIn(listClusterZones)),
   ]
 }
@@ -82,11 +84,10 @@ function significantLines(text = ''): string[] {
 
 /** Returns one effect for each name and type. Records are sorted, so that their order does not matter. */
 function dnsEffects(
-  snapshot: ClusterSnapshot,
-  corefile: Corefile,
+  { input: { snapshot }, dns }: SimulatedCluster,
   zonesOf: typeof forwardLookupZones,
 ): readonly ObservedEffect[] {
-  const { server } = createClusterDns(snapshot, corefile)
+  const { server } = createClusterDns(snapshot, dns().corefile)
   const recordSets = new Map<
     string,
     { readonly subject: string; readonly question: string; readonly data: Set<string> }

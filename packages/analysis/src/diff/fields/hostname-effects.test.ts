@@ -6,7 +6,7 @@ import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, plugins = 'errors\nk8s_gateway example.org') =>
   summarizeChanges(
-    dnsChanges(...[before, after].map((objects) => toInput([objects].flat()).snapshot), {
+    dnsChanges(...[before, after].map((objects) => toInput([objects].flat())), {
       text: `. {\n${plugins}\n}`,
       fileName: 'Corefile',
     }),

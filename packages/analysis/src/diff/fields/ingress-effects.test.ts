@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { inferMainController } from '../../cluster/controllers.ts'
 import { toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
+import { inferMainController } from '../../testing/main-controller.ts'
 import { endpointSlice, ingress, service } from '../../testing/objects.ts'
 import { ingressChanges } from './ingress-effects.ts'
 

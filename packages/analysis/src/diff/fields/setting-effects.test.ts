@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { inferMainController } from '../../cluster/controllers.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
+import { inferMainController } from '../../testing/main-controller.ts'
 import { configMap, endpointSlice, ingress, service } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { diffEffects } from '../report/effect.ts'

@@ -2,8 +2,8 @@
 // `pod` of the input, a Pod that is not in the input (`unseen`), or a plain `address`, such as that of a node.
 
 import { contains, type Ip, printRef } from '@kubewire/kube-model'
+import { privateNetworks } from '../../cluster/networks.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
-import { privateNetworks } from '../../policy/ip-block-coverage.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import type { ExplainContext } from '../explain-context.ts'
 
@@ -30,8 +30,14 @@ export function isExternalClient(context: ExplainContext, peer: FlowEnd): boolea
   const { ip } = peer
   // An address peer without an IP stands for any address outside the cluster.
   if (ip === undefined) return true
-  const { podNetworks } = context.policies.environment
-  return !isPrivateIp(ip) && !isNodePeer(context, peer) && !podNetworks.some((network) => contains(network, ip))
+  const { possiblePods, hasAllPods } = context.cluster.networks()
+  if (isNodePeer(context, peer) || possiblePods.some((network) => contains(network, ip))) return false
+  return hasAllPods || !isPrivateIp(ip)
+}
+
+/** Reports whether a client is outside both the cluster and the private network of internal load balancers. */
+export function isInternetClient(context: ExplainContext, peer: FlowEnd): boolean {
+  return isExternalClient(context, peer) && !(peer.ip && isPrivateIp(peer.ip))
 }
 
 /**
@@ -55,5 +61,6 @@ export function peerOf(pod: KnownPod): FlowEnd {
 /** Names one end of a connection for a message. */
 export function printPeer(peer: FlowEnd): string {
   if (peer.kind === 'pod') return printRef(peer.pod.ref)
+  if (peer.kind === 'address' && peer.isAddressAssumed) return 'a node'
   return peer.kind === 'unseen' ? peer.name : (peer.ip?.text ?? 'an address outside the cluster')
 }

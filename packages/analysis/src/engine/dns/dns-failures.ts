@@ -3,8 +3,7 @@
 //
 // `zone` is the cluster domain with its final dot: `cluster.local.`.
 
-import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
-import { corefileOf } from '../../cluster/corefile.ts'
+import { keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { similarServices } from '../../input/similar-services.ts'
 import { isPrivateIp } from '../clients/peers.ts'
@@ -24,7 +23,7 @@ const apiServerService = { metadata: { namespace: 'default', name: 'kubernetes' 
 
 /** Returns a hop if the name refers to a known Service but uses the wrong cluster domain. */
 export function wrongClusterDomainHop(
-  { snapshot, options }: ExplainContext,
+  { snapshot, cluster }: ExplainContext,
   name: string,
   zone: string,
 ): Hop | undefined {
@@ -33,7 +32,7 @@ export function wrongClusterDomainHop(
     snapshot.services.get(service, namespace) !== undefined || `${namespace}/${service}` === keyOf(apiServerService)
   if (!isKnown || isIngressOrRouteHost({ snapshot }, name)) return undefined
   // A Corefile that mentions the domain may serve or forward it on purpose.
-  const corefileTokens = (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/)
+  const corefileTokens = cluster.dns().corefile.text.split(/[\s:]+/)
   if (corefileTokens.some((token) => token.replace(/\.$/, '') === domain)) return undefined
   // Only `cluster.local` is certainly a mistake. Another domain may belong to another cluster, or to a real Corefile
   // that is not in the input.
@@ -44,11 +43,6 @@ export function wrongClusterDomainHop(
     field: 'data.Corefile',
     fix: `use the name ${service}.${namespace}.svc.${zone.slice(0, -1)}`,
   })
-}
-
-/** Reports whether the k8s_gateway plugin answered NXDOMAIN in this step or a nested one. */
-export function isK8sGatewayNxdomain({ name, result, steps = [] }: Explanation): boolean {
-  return (name === 'k8s_gateway' && result === 'NXDOMAIN') || steps.some(isK8sGatewayNxdomain)
 }
 
 /**

@@ -4,6 +4,7 @@
 // `clusterZone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Ip, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { isK8sGatewayNxdomain } from '../../cluster/query-doubts.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'
 import { isExternalClient, isNodePeer } from '../clients/peers.ts'
@@ -14,7 +15,6 @@ import { explainNoReadyEndpoint } from '../service/no-backend.ts'
 import {
   corednsConfigMap,
   explainMissingRecord,
-  isK8sGatewayNxdomain,
   k8sGatewayNoAddressHop,
   noClusterDnsHop,
   wrongClusterDomainHop,
@@ -80,6 +80,16 @@ function interpretLookup(
   step: StepInputs['name'],
   intendedServiceRef: ObjectRef | undefined,
 ): StepPlan {
+  const { error, source: object } = context.cluster.dns()
+  if (error !== undefined)
+    return [
+      failingHop('dns', {
+        what: `CoreDNS does not start with ${error}`,
+        object,
+        field: 'data.Corefile',
+        fix: 'correct the Corefile',
+      }),
+    ]
   const [hop, ...rest] =
     step.lookup.addresses.length > 0 ? resolvedPlan(context, step) : unresolvedPlan(context, step, intendedServiceRef)
   // `steps` are the simulated queries, which the hop shows as its details.

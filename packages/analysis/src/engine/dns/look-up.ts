@@ -3,18 +3,9 @@
 // This is the only asynchronous part of the trace, so it runs before the other steps.
 
 import { explainQuery, type Listener, printRecord, queryOf, rrType } from '@kubewire/dns-core'
-import {
-  type ClusterSnapshot,
-  type Explanation,
-  emptySnapshot,
-  type Ip,
-  parseIp,
-  refOf,
-  snapshotOf,
-} from '@kubewire/kube-model'
-import { corefileOf } from '../../cluster/corefile.ts'
-import { createClusterDns, plainDnsListener } from '../../cluster/dns-server.ts'
-import { InputError } from '../../errors.ts'
+import { type Explanation, type Ip, parseIp } from '@kubewire/kube-model'
+import { clusterZoneOf } from '../../cluster/corefile.ts'
+import { createClusterDns, plainDnsListener, withServiceNamespaces } from '../../cluster/dns-server.ts'
 import { buildPodResolverConfig, usesClusterDns } from '../../layers/pod-resolver.ts'
 import { expandSearchList } from '../../layers/search-list.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
@@ -42,12 +33,7 @@ export async function simulateDnsLookup(
   name: string,
   defaultNamespace: string,
 ): Promise<SimulatedLookup> {
-  const corefile = context.options.corefile ?? corefileOf(context.snapshot)
-  // The cluster domain is the first zone of a `kubernetes` plugin, preferably `cluster.local`.
-  const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
-    zone.replace(/\.?$/, '.'),
-  )
-  const clusterZone = domains.includes('cluster.local.') ? 'cluster.local.' : (domains[0] ?? 'cluster.local.')
+  const clusterZone = clusterZoneOf(context.cluster.dns().corefile)
   const { spec = {}, namespace = defaultNamespace } = from.kind === 'pod' ? from.pod : {}
   const isOutsidePodNetwork = isNodePeer(context, from) || isExternalClient(context, from)
   if (isOutsidePodNetwork || !usesClusterDns(spec, context.snapshot))
@@ -65,7 +51,7 @@ export async function simulateDnsLookup(
     clusterZone,
     namespace,
     searchListNames,
-    ...(await querySearchList(context, searchListNames, corefile, from)),
+    ...(await querySearchList(context, searchListNames, from)),
   }
 }
 
@@ -85,21 +71,12 @@ interface SearchResult {
 async function querySearchList(
   context: ExplainContext,
   names: readonly string[],
-  corefile: ReturnType<typeof corefileOf>,
+
   from: FlowEnd,
 ): Promise<SearchResult> {
-  const snapshot = withNamespaces(context.snapshot)
-  let dns: ReturnType<typeof createClusterDns>
-  try {
-    dns = createClusterDns(snapshot, corefile)
-  } catch (error) {
-    // If the cluster's Corefile cannot be run, use the default one, which `corefileOf` returns for an empty cluster.
-    // A Corefile that the user passed is never replaced.
-    const isUserCorefile = context.options.corefile !== undefined
-    if (isUserCorefile || !(error instanceof InputError)) throw error
-    context.notes.add(`kubeadm's Corefile is assumed, since the cluster's cannot be run offline: ${error.message}`)
-    dns = createClusterDns(snapshot, corefileOf(emptySnapshot))
-  }
+  const { runnable, note } = context.cluster.dns()
+  if (note !== undefined) context.notes.add(note)
+  const dns = createClusterDns(withServiceNamespaces(context.snapshot), runnable)
   try {
     const steps: Explanation[] = []
     let isForwarded = false
@@ -140,16 +117,4 @@ async function sendQuery(
   const records = answer?.kind === 'reply' ? answer.reply.answer : []
   const texts = records.flatMap((record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [])
   return { explanation, addresses: texts.sort().flatMap((text) => parseIp(text) ?? []) }
-}
-
-/**
- * Adds a Namespace for every Service. RBAC may hide the real Namespaces, and the `kubernetes` plugin does not resolve a
- * Service whose Namespace it does not know.
- */
-function withNamespaces(snapshot: ClusterSnapshot): ClusterSnapshot {
-  const serviceNamespaces = [...snapshot.services].map((service) => ({
-    kind: 'Namespace',
-    metadata: { name: refOf(service).namespace ?? '' },
-  }))
-  return { ...snapshot, namespaces: snapshotOf([...serviceNamespaces, ...snapshot.namespaces]).namespaces }
 }

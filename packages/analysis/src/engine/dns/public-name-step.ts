@@ -5,7 +5,6 @@
 // worst: `exactHostRank`, that of a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
 
 import { simulateController } from '@kubewire/nginx-gen/internal'
-import { inferMainController } from '../../cluster/controllers.ts'
 import { vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
@@ -75,12 +74,12 @@ export function runPublicNameStep(context: ExplainContext, { from, target, name 
 }
 
 /** A request that no rule serves fails, unless a snippet of the controller's ConfigMap may serve it. */
-function unlessSnippetServes({ input, options }: ExplainContext, request: WebRequest, plan: StepPlan): StepPlan {
+function unlessSnippetServes({ cluster }: ExplainContext, request: WebRequest, plan: StepPlan): StepPlan {
   return [
     continueAfter(plan, (hops) => {
       const { verdict, stage, needsLogin, ranges } = decidingHop(hops) ?? {}
       if (!isHttp(request) || verdict !== 'fails' || stage !== 'route' || needsLogin || ranges) return hops
-      const { value: model } = inferMainController(input, options.ingress).translation
+      const { value: model } = cluster.controller().translation
       const [{ trace, decision }] = simulateController(...prepareSimulation(model, request, 'actual')).branches
       const snippet = findSnippetHop(trace)
       return snippet && (!snippet.followsAccess || decision.kind === 'unknown') ? [snippet.hop] : hops

@@ -98,6 +98,7 @@ function buildEntryPoint(
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
     hasOtherController: nginxModel === undefined && !isMissingFromInput,
+    mayBeCloudService: nginxModel === undefined,
     // Without an address of its own, a Gateway of ingress-ts serves HTTP at the controller's address, as Ingresses do.
     usesMainControllerAddress: nginxModel !== undefined && !hasOwnAddress && trafficKind === 'requests',
     hostMatchRank: rankGatewayForHost(parent, listenerMatch, request),

@@ -1,7 +1,18 @@
 import { describe, expect, it } from 'vitest'
 import { explain } from '../../index.ts'
 import { itAnswers } from '../../testing/it-answers.ts'
-import { app, configMap, gateway, ingress, object, policy, route, routeRuleTo, service } from '../../testing/objects.ts'
+import {
+  app,
+  configMap,
+  deployment,
+  gateway,
+  ingress,
+  object,
+  policy,
+  route,
+  routeRuleTo,
+  service,
+} from '../../testing/objects.ts'
 
 const apps = [...app('a'), ...app('b')]
 const question = { to: 'http://shop.test/', isComplete: true }
@@ -131,8 +142,14 @@ describe('a backend', () => {
       at(9090),
     ],
     [
-      'without endpoints gives way to the default-backend annotation',
+      'whose selector matches nothing fails despite a default-backend',
       [service('idle'), site({ 'default-backend': 'b' }, 'idle')],
+      {},
+      'fails at backend: Service idle spec.selector',
+    ],
+    [
+      'without endpoints gives way to the default-backend annotation',
+      [service('idle'), deployment('idle', { spec: { replicas: 0 } }), site({ 'default-backend': 'b' }, 'idle')],
       {},
       'reaches b',
       { notes: /Ingress default\/x.*default-backend/ },

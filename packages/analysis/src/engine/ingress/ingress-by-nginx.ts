@@ -6,9 +6,10 @@
 // (`value`) and the `problems` found.
 
 import { type Explanation, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
-import { type Backend, defaultBackendName, type Model } from '@kubewire/nginx-gen'
+import { type Backend, backendsByName, defaultBackendName, type Model } from '@kubewire/nginx-gen'
 import { type Decision, type RequestBranch, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
+import { findReplacedService, ingressDoubts } from '../../cluster/request-doubts.ts'
 import { explainHttpOutcome } from '../../layers/http-request.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
@@ -85,6 +86,8 @@ function simulateRoute(
   const owner = location?.route.ingress
   const ingress = (owner && context.snapshot.ingresses.get(owner.name, owner.namespace)) ?? closestIngress
   const object = refOf(ingress)
+  const [doubt] = ingressDoubts(controller, request, decision)
+  if (doubt !== undefined) return { plan: [unknownHop('route', { ...doubt, steps })] }
   const snippet = findSnippetHop(trace, object)
   if (snippet && (!snippet.followsAccess || decision.kind === 'unknown')) return { plan: [{ ...snippet.hop, steps }] }
   if (decision.kind === 'redirected')
@@ -136,11 +139,11 @@ function forwardToBackends(
   from: FlowEnd,
   request: WebRequest,
 ): RouteResult {
-  const { ruleBackends, location } = decision
+  const { location } = decision
   const object = refOf(ingress)
   const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
   if (request.scheme === 'https' && !isPassthrough) noteMissingCertificate(context, ingress, request.host)
-  const weightedTargets = ruleBackends.map((target) => ({
+  const weightedTargets = intendedBackends(context, model, decision).map((target) => ({
     ...target,
     rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
   }))
@@ -163,6 +166,26 @@ function forwardToBackends(
     backendRequestFor: () => buildIngressBackendRequest(ingress, outcome, request),
     responseLimits: isPassthrough ? undefined : readResponseLimits(model, trace),
   }
+}
+
+/**
+ * Returns the backends to follow. A `default-backend` counts only if the rule's Service is known to be down, not if its
+ * Pods are unknown or its selector matches nothing.
+ */
+function intendedBackends(
+  { cluster, snapshot, pods }: ExplainContext,
+  model: Model,
+  decision: Decision,
+): Decision['ruleBackends'] {
+  const replaced = findReplacedService(decision)
+  const backend =
+    replaced &&
+    backendsByName(model).get(`${replaced.namespace}-${replaced.name}-${decision.location?.route.servicePort}`)
+  if (replaced === undefined || backend === undefined) return decision.ruleBackends
+  const matchLabels = snapshot.services.get(replaced.name, replaced.namespace)?.spec?.selector
+  const selectsNothing = matchLabels !== undefined && pods.select(replaced.namespace, { matchLabels }).length === 0
+  const isKnownDown = cluster.input.isCluster || (!selectsNothing && cluster.doubts.endpoints(replaced).length === 0)
+  return isKnownDown ? decision.ruleBackends : [{ backend, probability: 1 }]
 }
 
 /** Reports whether the request matches no Ingress rule, so that it goes to the default backend or is denied. */

@@ -6,11 +6,12 @@ import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire
 import { classOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { listHostClaims, matchesHost } from '@kubewire/nginx-gen/internal'
-import { type InferredController, inferMainController, otherNginxClasses } from '../../cluster/controllers.ts'
+import { type InferredController, otherNginxClasses } from '../../cluster/controllers.ts'
 import { inferIngressScope } from '../../input/access.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
+import { isVersionInRange } from '../../versions/running-version.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import type { EntryPoint, RouteResult } from '../plan.ts'
 import { findControllerPods } from '../web/controller-pods.ts'
@@ -20,7 +21,6 @@ import { routeByNginx } from './ingress-by-nginx.ts'
 import { routeByIngressSpec } from './ingress-by-spec.ts'
 import { checkIngressHasController } from './ingress-class-checks.ts'
 import { nginxAnnotationPrefix } from './ingress-rules.ts'
-import { withVersionSnippetDefaults } from './older-nginx.ts'
 
 /**
  * Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host.
@@ -38,7 +38,9 @@ export function buildIngressEntryPoints(
   return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
     const controller = findNginxController(context, mainController, className, ingresses)
     const isNginx = controller !== undefined
-    const pods = findControllerPods(context, className, isNginx)
+    const pods = findControllerPods(context, className, isNginx).filter(
+      ({ ref }) => !controller?.otherWorkloads.has(printRef(ref)),
+    )
     // Every Ingress here matches the host, so each has a rank, and `closest` is not empty.
     const hostMatchRank = Math.min(...ingresses.flatMap((ingress) => rankIngressForHost(ingress, host) ?? []))
     const closest = ingresses.filter((ingress) => rankIngressForHost(ingress, host) === hostMatchRank)
@@ -51,6 +53,7 @@ export function buildIngressEntryPoints(
       hasOtherController: className !== '' && controller !== mainController,
       // The class is served on the main controller's own address.
       usesMainControllerAddress: controller === mainController,
+      mayBeCloudService: !isNginx,
       hostMatchRank,
       pods,
       loadBalancerScope: { ...inferIngressScope(mostPublic), object: refOf(mostPublic, 'Ingress') },
@@ -84,9 +87,12 @@ function routeThroughClass(
 ): RouteResult {
   const noControllerHops = checkIngressHasController(context, className, closestIngress, mainController, pods)
   if (noControllerHops[0]?.verdict === 'fails') return { plan: noControllerHops }
-  const versionedController = controller && withVersionSnippetDefaults(context, controller, pods)
-  const result = versionedController
-    ? routeByNginx(context, versionedController, ingresses, closestIngress, from, request)
+  if (controller?.version && isVersionInRange(controller.version, { until: '1.12' })) {
+    const minorVersion = controller.version.number.split('.', 2).join('.')
+    context.notes.add(`the controller is ingress-nginx ${minorVersion}, so its defaults for snippets apply`)
+  }
+  const result = controller
+    ? routeByNginx(context, controller, ingresses, closestIngress, from, request)
     : routeByIngressSpec(context, ingresses, closestIngress, from, request)
   return { ...result, plan: [...noControllerHops, ...result.plan] }
 }
@@ -140,13 +146,10 @@ function findNginxController(
   // second ingress-nginx installation.
   const ignored = new Set(mainController.ignoredIngresses.map((one) => printRef(refOf(one))))
   if (ingresses.some((one) => !ignored.has(printRef(refOf(one))))) return mainController
-  if (otherNginxClasses(mainController).includes(className))
-    return inferMainController(context.input, { ...context.options.ingress, ingressClass: className })
+  if (otherNginxClasses(mainController).includes(className)) return context.cluster.controllerOf(className)
   // An Ingress without a class but with ingress-nginx annotations is assumed to be served by ingress-nginx.
   const isAnnotated = ingresses.some((one) =>
     vendorAnnotations(one).some((key) => key.startsWith(nginxAnnotationPrefix)),
   )
-  return className === '' && isAnnotated
-    ? inferMainController(context.input, { ...context.options.ingress, watchWithoutClass: true })
-    : undefined
+  return className === '' && isAnnotated ? context.cluster.controllerOf(className) : undefined
 }

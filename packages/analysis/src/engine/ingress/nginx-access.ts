@@ -39,7 +39,7 @@ export function checkNginxAccess(
   if (decision.kind === 'denied' && decision.by === 'problem') {
     const what = `the controller denies the request with ${status ?? 503}`
     // The configuration is invalid. `decidingHop` picks the first problem that fails, or else the first uncertain one.
-    const hops = decision.problems.map((problem) => configProblemHop(context, model, problem, what))
+    const hops = decision.problems.map((problem) => configProblemHop(context, problem, what))
     return [decidingHop(hops) ?? failingHop('route', { what, object, fix: 'see kubewire lint' })]
   }
   // With SSL passthrough, nginx does not see the HTTP request.

@@ -51,7 +51,7 @@ export function fieldLocatorFor(model: Model, ingress: Ingress): FieldLocator {
  * Returns the hop for a configuration problem that denies requests or rejects an Ingress. The verdict is `unknown` if
  * objects that are not in the input could resolve the problem, and `fails` otherwise.
  */
-export function configProblemHop(context: ExplainContext, model: Model, problem: Problem, what: string): Hop {
+export function configProblemHop(context: ExplainContext, problem: Problem, what: string): Hop {
   const { object, path: field, message } = problem
   if (problem.missing !== undefined)
     return missingObjectHop(context, 'route', problem.missing, {
@@ -59,15 +59,7 @@ export function configProblemHop(context: ExplainContext, model: Model, problem:
       field,
       fix: `create the ${problem.missing.kind}`,
     })
-  const areSettingsUnknown = model.options.configMap === undefined && !context.inputHasAll('ConfigMap')
-  if (problem.needsSetting !== undefined && areSettingsUnknown)
-    return unknownHop('route', {
-      what: `${what} under its default settings (${printRequiredSettings(problem)}; see controller.config of kubewire.yaml)`,
-      object,
-      field,
-      message,
-      fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
-    })
+
   // Manifest files often contain placeholders for credentials or for the URL of the auth service. An invalid value is
   // therefore a certain failure only if the input is known to have all Secrets of the namespace.
   const isAuthField = Object.values(credentialKinds).some(
@@ -82,12 +74,4 @@ export function configProblemHop(context: ExplainContext, model: Model, problem:
     message,
     fix: 'correct the field',
   })
-}
-
-/**
- * Returns the names of the ConfigMap settings that would allow the rejected annotation. A snippet needs both
- * `allow-snippet-annotations` and a risk level, but `needsSetting` names only one setting.
- */
-function printRequiredSettings({ path, needsSetting }: Problem): string {
-  return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`
 }

@@ -8,10 +8,11 @@ import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import { settingDoubt } from '../../cluster/controller-doubts.ts'
 import type { InferredController } from '../../cluster/controllers.ts'
 import { translateInput } from '../../input/ingress-input.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { decidingHop, failingHop, type Hop } from '../hop.ts'
+import { decidingHop, failingHop, type Hop, unknownHop } from '../hop.ts'
 import type { WebRequest } from '../web/web-request.ts'
 import { type IngressPathRule, listIngressPathRules, noMatchingPathHop, rankHostMatch } from './ingress-rules.ts'
 import { configProblemHop } from './nginx-config-causes.ts'
@@ -22,7 +23,7 @@ import { configProblemHop } from './nginx-config-causes.ts'
  */
 export function rejectedIngressHop(
   context: ExplainContext,
-  { translation }: InferredController,
+  { translation, unknownSettings }: InferredController,
   ingresses: readonly Ingress[],
 ): Hop | undefined {
   const names = new Set(ingresses.map((one) => printRef(refOf(one))))
@@ -34,7 +35,11 @@ export function rejectedIngressHop(
         ({ object, effect }) => effect === 'rejects' && printRef(object) === name,
       )
       const what = `the controller rejects ${name}`
-      return decidingHop(rejections.map((problem) => configProblemHop(context, translation.value, problem, what))) ?? []
+      const rejectionHops = rejections.map((problem) => {
+        const doubt = settingDoubt(unknownSettings, problem)
+        return doubt ? unknownHop('route', doubt) : configProblemHop(context, problem, what)
+      })
+      return decidingHop(rejectionHops) ?? []
     })
   return hops.find(({ verdict }) => verdict === 'unknown') ?? hops[0]
 }

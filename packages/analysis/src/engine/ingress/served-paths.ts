@@ -4,7 +4,8 @@
 
 import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
-import { type InferredController, inferControllers } from '../../cluster/controllers.ts'
+import type { InferredController } from '../../cluster/controllers.ts'
+import { resolveCluster } from '../../cluster/resolve-cluster.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
 import { upstreamNameOf } from './ingress-by-nginx.ts'
@@ -34,7 +35,7 @@ type ServedPathLister = (ingress: Ingress) => readonly ServedPath[]
  */
 export function createServedPathLister(input: Input, options: IngressOptions = {}): ServedPathLister {
   const listerByIngress = new Map<string, ServedPathLister>()
-  for (const controller of inferControllers(input, options)) {
+  for (const controller of resolveCluster(input, { ingress: options }).controllers()) {
     const listPaths = createModelPathLister(controller)
     for (const ref of controller.translation.accepted) listerByIngress.set(printRef(ref), listPaths)
   }

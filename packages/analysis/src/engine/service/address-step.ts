@@ -80,7 +80,7 @@ export function runAddressStep(context: ExplainContext, step: StepInputs['addres
 }
 
 /** Continues to an endpoint of a headless Service, at `ip`. Such a Service does not map its `port` to `targetPort`. */
-function throughHeadless(flow: Flow, headless: Service, object: ObjectRef, ip: Ip): StepPlan {
+export function throughHeadless(flow: Flow, headless: Service, object: ObjectRef, ip: Ip): StepPlan {
   const { from, to, port, protocol } = flow
   const plan = planEndpointArrival(flow, { from, service: headless, port, protocol, via: 'endpoints' })
   const headlessPort = findPortByNumber(headless, port, protocol)

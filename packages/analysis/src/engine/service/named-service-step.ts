@@ -1,16 +1,18 @@
 // The step of `explain` for a destination that names a Service, such as `svc/shop/web:80`. It finds the Service and
 // port, and chooses the address that the client (`from`) would use.
 
-import { keyOf, parseIp, type Service } from '@kubewire/kube-model'
+import { contains, keyOf, parseIp, refOf, type Service } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
 import { listServiceEntryPoints, type ServiceEntryPoint } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isNodePeer } from '../clients/peers.ts'
+import { isExternalClient, isNodePeer } from '../clients/peers.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { bestByVerdict, verdictOf } from '../hop.ts'
-import { continueAfter, type ServiceCall, type StepInputs, type StepPlan } from '../plan.ts'
+import { continueAfter, type ServiceCall, type StepInputs, type StepPlan, splitTraffic } from '../plan.ts'
 import { planServiceCall } from '../web/controller-service.ts'
+import { throughHeadless } from './address-step.ts'
+import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
 /**
  * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
@@ -18,10 +20,10 @@ import { planServiceCall } from '../web/controller-service.ts'
  */
 export function runNamedServiceStep(
   context: ExplainContext,
-  { from, target, namespace: defaultNamespace }: StepInputs['namedService'],
+  { from: client, target, namespace: defaultNamespace }: StepInputs['namedService'],
 ): StepPlan {
   const { host, port, protocol } = target
-  const { name, namespace, service } = resolveServiceName(context, from, host, defaultNamespace)
+  const { name, namespace, service } = resolveServiceName(context, client, host, defaultNamespace)
   if (service === undefined) {
     const closest = findObjectWithClosestName([...context.snapshot.services], name, namespace)
     return [
@@ -42,6 +44,15 @@ export function runNamedServiceStep(
   })
   if (servicePort === undefined && !/^\d+$/.test(port))
     throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
+  const from = asClientOf(context, client, service)
+  const unmappedPlan = planUnmappedPort(context, {
+    from,
+    service,
+    port: Number(port),
+    protocol: protocol ?? servicePort?.protocol ?? 'TCP',
+    via: 'endpoints',
+  })
+  if (unmappedPlan !== undefined) return unmappedPlan
   const planCall = (address: Pick<ServiceCall, 'via' | 'ip'>): StepPlan =>
     planServiceCall(context, target, {
       from,
@@ -56,6 +67,32 @@ export function runNamedServiceStep(
   const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
   if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
   return entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
+}
+
+/** Source ranges apply to a private address that is not known to be a Pod's. */
+function asClientOf({ cluster }: ExplainContext, client: FlowEnd, { spec }: Service): FlowEnd {
+  const { kind, ip } = client
+  if (kind !== 'unseen' || ip === undefined || !spec?.loadBalancerSourceRanges?.length) return client
+  return cluster.networks().pods.some((network) => contains(network, ip)) ? client : { kind: 'address', ip }
+}
+
+/** For a headless Service whose `port` and `targetPort` differ, connects to the given one on each endpoint. */
+function planUnmappedPort(
+  context: ExplainContext,
+  { from, service, port, protocol }: ServiceCall,
+): StepPlan | undefined {
+  if (service.spec?.clusterIP !== 'None' || isExternalClient(context, from)) return undefined
+  const endpoints = (service.spec.ports ?? [])
+    .filter((one) => (one.protocol ?? 'TCP') === protocol)
+    .flatMap((servicePort) =>
+      findServiceEndpoints(context, knownOrInferredSlices(context, service), servicePort).filter(
+        (endpoint) => endpoint.port !== servicePort.port && [endpoint.port, servicePort.port].includes(port),
+      ),
+    )
+  const plans = endpoints.map(({ peer: to, ip }) =>
+    throughHeadless({ from, to, port, protocol }, service, refOf(service, 'Service'), ip),
+  )
+  return plans.length > 0 ? [splitTraffic(plans, 'endpoints')] : undefined
 }
 
 /** Returns how a client addresses an entry point. kube-proxy treats an external IP like that of a load balancer. */

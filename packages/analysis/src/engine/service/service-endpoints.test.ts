@@ -46,7 +46,7 @@ itAnswers([deployment('client'), service('web')], { from: 'deploy/client', to: '
   [
     'a terminating endpoint gets nothing beside a ready one',
     [ready('192.0.2.5', ending), service('web', { clusterIP: 'None' })],
-    {},
+    'svc/web',
     'reaches web',
     { shows: /1 ready endpoint \(192\.0\.2\.5/ },
   ],

@@ -86,7 +86,7 @@ describe('a Service', () => {
     [
       'is headless, so kube-proxy has no say',
       [service('web', { clusterIP: 'None', internalTrafficPolicy: 'Local' })],
-      {},
+      'svc/web',
       'reaches web',
       { path: 'service Service web > egress > ingress > backend Deployment web' },
     ],

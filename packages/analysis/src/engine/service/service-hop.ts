@@ -10,7 +10,7 @@ import { findProbeBlockingReadiness } from '../../input/never-ready.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { meshRouteFor } from '../../input/vendor-objects.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isExternalClient } from '../clients/peers.ts'
+import { isExternalClient, isInternetClient } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
 import { forkAlternatives, planEndpointArrival, type ServiceCall, type StepPlan, splitTraffic } from '../plan.ts'
@@ -22,7 +22,7 @@ import {
   printServiceEndpoints,
   type ServiceEndpoint,
 } from './service-endpoints.ts'
-import { pickSnatNodeIp, simulateServiceRules } from './service-rules.ts'
+import { simulateServiceRules, snatSourceOf } from './service-rules.ts'
 
 /** Checks that the client can reach the Service port and that it has ready endpoints, and then continues to them. */
 export function runServiceStep(context: ExplainContext, call: ServiceCall): StepPlan {
@@ -126,14 +126,14 @@ function forwardToEndpoints(
   if (!isSnat) return [...earlierHops, hop, ...toEachEndpoint(reachedEndpoints)]
   // After SNAT, some network plugins apply policies to the client's address and others to the forwarding node's. Follow
   // both cases.
-  const node: FlowEnd = { kind: 'address', ip: pickSnatNodeIp(context, call, reachedEndpoints), isMasquerade: true }
+  const node = snatSourceOf(context, call, reachedEndpoints)
   return [
     ...earlierHops,
     hop,
     forkAlternatives(
       [toEachEndpoint(reachedEndpoints), toEachEndpoint(reachedEndpoints, node)],
       "the client's address is replaced by a node's, and network plugins differ in which one policies see",
-      'set externalTrafficPolicy: Local, or try the connection',
+      `set externalTrafficPolicy: Local, ${node.isAddressAssumed ? 'add the Nodes to the input, ' : ''}or try the connection`,
     ),
   ]
 }
@@ -146,7 +146,7 @@ function checkLoadBalancer(
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
   // `ip` is the destination address. It is undefined unless the client connects to a specific one.
-  if (ip === undefined && isExternalClient(context, from) && hasInternalLoadBalancer(service))
+  if (ip === undefined && isInternetClient(context, from) && hasInternalLoadBalancer(service))
     return [
       failingHop('service', {
         what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,

@@ -123,7 +123,7 @@ describe("the address that replaces the client's", () => {
       'is a private one if no node is known',
       [policy('p', 'web', { ingress: [{ from: [{ ipBlock: { cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] } }] }] })],
       {},
-      'unknown at ingress: NetworkPolicy p spec.ingress[0].from',
+      'unknown at ingress: NetworkPolicy p',
     ],
   ])
 })

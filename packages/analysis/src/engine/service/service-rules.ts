@@ -17,8 +17,11 @@ import {
   type ServicePort,
   snapshotOf,
 } from '@kubewire/kube-model'
+import { isPlacementInvented } from '../../cluster/networks.ts'
+import { hasInventedPlacement } from '../../cluster/packet-doubts.ts'
 import { localAddresses, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { parseNodeAddress } from '../../layers/packet-on-node.ts'
+import type { FlowEnd } from '../../policy/network-policy.ts'
 import { withField } from '../edit.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
@@ -62,7 +65,9 @@ export function simulateServiceRules(
   const simulation = { call, endpoints, reachedEndpoints, steps }
   const hop =
     sourceRangeHop(simulation) ??
-    (spec[policyField] === 'Local' ? localPolicyHop(simulation, policyField, { node, isNodeKnown }) : undefined) ??
+    (spec[policyField] === 'Local'
+      ? localPolicyHop(context, simulation, policyField, { node, isNodeKnown })
+      : undefined) ??
     forwardingHop(simulation, port, trace)
   return { hop, reachedEndpoints: reachedEndpoints.length > 0 ? reachedEndpoints : endpoints, isSnat }
 }
@@ -89,8 +94,14 @@ function chooseNodes(
   const node = isNodeChosenByBalancer ? endpoints[0]?.nodeName : entryNode
   // A Local traffic policy is simulated if the caller names the node, or if both the packet's node and the nodes of all
   // endpoints are known.
+  const isPlacementKnown = !isPolicyLocal || !hasInventedPlacement(context.input, call.service)
+  const isClientPlaced = !isPolicyLocal || from.kind !== 'pod' || !isPlacementInvented(context.snapshot, from.pod)
   const isNodeKnown =
-    call.node !== undefined || (node !== undefined && endpoints.every(({ nodeName }) => nodeName !== undefined))
+    call.node !== undefined ||
+    (node !== undefined &&
+      isPlacementKnown &&
+      isClientPlaced &&
+      endpoints.every(({ nodeName }) => nodeName !== undefined))
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && isPolicyLocal
   const endpointNodes = [...new Set(endpoints.map(({ nodeName }) => nodeName))]
@@ -166,6 +177,7 @@ function sourceRangeHop({ call, reachedEndpoints, steps }: Simulation): Hop | un
 
 /** For a traffic policy that is Local, returns a hop if the packet's node has no endpoint or may have none. */
 function localPolicyHop(
+  { snapshot }: ExplainContext,
   { call: { service, via }, endpoints, reachedEndpoints, steps }: Simulation,
   policyField: string,
   { node, isNodeKnown }: { readonly node: string | undefined; readonly isNodeKnown: boolean },
@@ -179,7 +191,9 @@ function localPolicyHop(
       what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
     })
   // A DaemonSet is assumed to have an endpoint on every node, and a load balancer chooses a node that has one.
-  const isDaemonSet = endpoints.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
+  const isDaemonSet = endpoints.some(
+    ({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet' && !isPlacementInvented(snapshot, peer.pod),
+  )
   if (isNodeKnown || isDaemonSet || via === 'loadBalancer') return undefined
   return unknownHop('service', {
     ...problem,
@@ -189,17 +203,21 @@ function localPolicyHop(
 
 /**
  * Returns a node address to use as the source after SNAT: the node port's address, or else preferably a node other than
- * the endpoint's. If the input has no InternalIP for that node, 10.0.0.1 is a placeholder.
+ * the endpoint's.
  */
-export function pickSnatNodeIp(
+export function snatSourceOf(
   { snapshot }: ExplainContext,
   { via, ip }: ServiceCall,
-  reachedEndpoints: readonly ServiceEndpoint[],
-): Ip | undefined {
-  if (via === 'nodePort' && ip !== undefined) return ip
+  [endpoint]: readonly ServiceEndpoint[],
+): Extract<FlowEnd, { kind: 'address' }> {
+  const source = { kind: 'address', isMasquerade: true } as const
+  if (via === 'nodePort' && ip !== undefined) return { ...source, ip }
   const nodes = [...snapshot.nodes]
-  const node = nodes.find((one) => keyOf(one) !== reachedEndpoints[0]?.nodeName) ?? nodes[0]
-  return parseIp(node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '10.0.0.1')
+  const node = nodes.find((one) => keyOf(one) !== endpoint?.nodeName) ?? nodes[0]
+  const nodeIp = (node?.status?.addresses ?? [])
+    .flatMap(({ type, address }) => (type === 'InternalIP' ? (parseIp(address) ?? []) : []))
+    .find(({ family }) => family === endpoint?.ip.family)
+  return nodeIp ? { ...source, ip: nodeIp } : { ...source, ip: endpoint?.ip, isAddressAssumed: true }
 }
 
 /**
@@ -214,7 +232,11 @@ function traceService(
   node: string | undefined,
 ): Trace {
   const { service, from, via } = call
-  const clusterIp = parseIp(service.spec?.clusterIP ?? '')
+  const clusterIps = [service.spec?.clusterIP ?? [], service.spec?.clusterIPs ?? []]
+    .flat()
+    .flatMap((text) => parseIp(text) ?? [])
+  // A client that is given as an address connects in that IP family, if the Service has it.
+  const clusterIp = clusterIps.find((ip) => from.kind !== 'pod' && ip.family === from.ip?.family) ?? clusterIps[0]
   const family = call.ip?.family ?? clusterIp?.family ?? 4
   const documentationIp = (host: number): Ip => parseIp(family === 4 ? `192.0.2.${host}` : `2001:db8::${host}`) as Ip
   const destination =

@@ -44,7 +44,7 @@ export function buildWebRequest(from: FlowEnd, target: ConnectionTarget): WebReq
     lacksUrl: request === undefined,
     ...(target.credentials && { credentials: target.credentials }),
     // A Pod's address may be replaced when it passes through a load balancer, so it counts as unknown.
-    clientIp: from.kind === 'address' ? from.ip : undefined,
+    clientIp: from.kind === 'pod' ? undefined : from.ip,
   }
 }
 

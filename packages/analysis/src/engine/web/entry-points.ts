@@ -2,9 +2,7 @@
 // among them. The steps of `explain` use this to schedule their next step.
 
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
-import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { inferMainController } from '../../cluster/controllers.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
@@ -15,10 +13,6 @@ import { buildIngressEntryPoints } from '../ingress/ingress-hop.ts'
 import { type EntryPoint, type Fork, forkAlternatives, nextStep, type PendingStep, type StepPlan } from '../plan.ts'
 import { isHttp, type WebRequest } from './web-request.ts'
 
-const mainControllerOf = memoizeByIdentity(({ input, options }: ExplainContext) =>
-  inferMainController(input, options.ingress),
-)
-
 /**
  * Returns the Ingress classes and Gateways that could take the request. Callers choose among them by `hostMatchRank`,
  * which is 0 for an exact host, 1 for a wildcard, and higher for weaker matches.
@@ -28,7 +22,7 @@ export function buildEntryPoints(context: ExplainContext, request: WebRequest): 
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
   const hasRoutingObjects = hasIngresses || snapshot.gateways?.size || gatewayRoutesOf(snapshot).length > 0
   if (!hasRoutingObjects) return []
-  const mainController = mainControllerOf(context)
+  const mainController = context.cluster.controller()
   const { value: model } = mainController.translation
   const ingressClasses = hasIngresses ? buildIngressEntryPoints(context, mainController, request.host) : []
   const gateways = buildGatewayEntryPoints(context, model, request)
@@ -67,7 +61,9 @@ export function nextRouteStep(entryPoint: EntryPoint, pod: KnownPod | undefined,
   return nextStep('route', {
     entryPoint,
     request,
-    controller: pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name },
+    controller: pod
+      ? peerOf(pod)
+      : { kind: 'unseen', name: entryPoint.name, mayBeExternal: entryPoint.mayBeCloudService },
   })
 }
 

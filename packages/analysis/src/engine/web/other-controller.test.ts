@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { inferMainController } from '../../cluster/controllers.ts'
 import { toInput } from '../../input/to-input.ts'
+import { inferMainController } from '../../testing/main-controller.ts'
 import { app, gateway, ingress, route, routeRuleTo, streamRoute } from '../../testing/objects.ts'
 import { explainOtherController } from './other-controller.ts'
 

@@ -2,7 +2,6 @@
 // isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
 // every request.
 import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { inferControllers } from '../../cluster/controllers.ts'
 import { vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, unknownHop } from '../hop.ts'
@@ -86,7 +85,7 @@ function conclusivePath(
 
 /** Returns an `unknown` path for everything besides a rule that may send traffic to the Service. */
 function pathsOutsideRules(
-  { input, options }: ExplainContext,
+  { input, cluster }: ExplainContext,
   service: Service,
   hasRules: boolean,
 ): readonly NetworkPath[] {
@@ -94,7 +93,7 @@ function pathsOutsideRules(
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
     one.service !== undefined && printRef(one.service) === printRef(ref)
   // The nginx configuration that each simulated ingress controller derives from the input.
-  const models = inferControllers(input, options.ingress).map(({ translation }) => translation.value)
+  const models = cluster.controllers().map(({ translation }) => translation.value)
   const vendorRoutes = vendorRoutesIn(input.objects).filter((one) => 'spec' in one && mentionsService(one.spec, ref))
   const annotatedIngresses = [...input.snapshot.ingresses].filter((one) => hasAnnotationFor(one, ref))
   const isStream = models.some(({ stream }) => stream.some(isService))

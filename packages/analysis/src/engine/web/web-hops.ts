@@ -4,7 +4,7 @@
 
 import { printRef, type Service } from '@kubewire/kube-model'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isExternalClient, peerOf } from '../clients/peers.ts'
+import { isInternetClient, peerOf } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop } from '../hop.ts'
 import {
@@ -30,7 +30,7 @@ export function runEntryPointStep(
   { from, entryPoint, request }: StepInputs['entryPoint'],
 ): StepPlan {
   const { pods, name, loadBalancerScope } = entryPoint
-  const isOnInternet = !context.isOnPrivateNetwork && isExternalClient(context, from)
+  const isOnInternet = !context.isOnPrivateNetwork && isInternetClient(context, from)
   if (loadBalancerScope?.isInternal && isOnInternet) {
     const what = `${printRef(loadBalancerScope.object)} ${loadBalancerScope.isInternalByAnnotation ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'

@@ -95,6 +95,7 @@ export function validateSnippet(
   }
   const reason = whySnippetRejected(text, context.options.allowsUnsafeSnippets ?? false)
   if (reason === undefined) return text
-  context.refuse(annotation, reason)
+  const isUnsafe = whySnippetRejected(text, true) === undefined
+  context.refuse(annotation, isUnsafe ? { message: reason, reason: 'UnsafeDirective' } : reason)
   return undefined
 }

@@ -24,9 +24,19 @@ export function configMapNamed({ configMaps }: ClusterSnapshot, key = ''): Confi
   return configMaps.get(name, namespace)
 }
 
-/** Guesses the `NAMESPACE/NAME` of the controller's ConfigMap. One whose name suggests the class is preferred. */
-export function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): string | undefined {
-  const keys = controllerConfigMaps(snapshot).map(keyOf)
+/**
+ * Guesses the `NAMESPACE/NAME` of the controller's ConfigMap. One whose name suggests the class is preferred.
+ *
+ * @param taken - the ConfigMaps that other controllers name
+ */
+export function findConfigMap(
+  snapshot: ClusterSnapshot,
+  taken: readonly string[],
+  ingressClass = 'nginx',
+): string | undefined {
+  const keys = controllerConfigMaps(snapshot)
+    .map(keyOf)
+    .filter((key) => !taken.includes(key))
   const expectedPart = ingressClass === 'nginx' ? '/ingress-nginx-controller' : ingressClass
   return keys.find((key) => key.includes(expectedPart)) ?? keys[0]
 }

@@ -105,3 +105,13 @@ export function controllerOptionsOfArgs(args: readonly string[]): Partial<Contro
   }
   return toControllerOptions(flags)
 }
+
+/** The inverse of `controllerOptionsOfArgs`. Options without a flag are omitted. */
+export function argsOfControllerOptions(options: Partial<ControllerOptions>): readonly string[] {
+  const flags = [
+    ...Object.entries(optionOfFlag).map(([name, option]) => [name, options[option]] as const),
+    ['v', options.debugLog ? 5 : undefined],
+    ['dynamic', options.balancing && options.balancing === 'dynamic'],
+  ]
+  return flags.flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`))
+}

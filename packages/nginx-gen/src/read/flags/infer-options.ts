@@ -2,21 +2,36 @@
 
 import {
   type ClusterSnapshot,
+  type Ingress,
   type IngressClass,
   type KubeObject,
   snapshotOf,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
-import { podTemplateOf } from '@kubewire/kube-model/infer'
+import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { findConfigMap } from './controller-config-map.ts'
-import type { ControllerOptions } from './controller-options.ts'
+import { type ControllerOptions, defaultControllerOptions } from './controller-options.ts'
 import { controllerOptionsOfArgs } from './from-flags.ts'
 import { offlineGatewayOptions } from './gateway-options.ts'
 
+/** A container that runs an ingress-nginx compatible controller. */
+interface InstalledController {
+  readonly workload: KubeObject
+  readonly image: string
+  readonly args: Partial<ControllerOptions>
+}
+
+interface InferredOptions {
+  readonly options: Partial<ControllerOptions>
+  /** The controllers that serve the class. `options` are based on the first. */
+  readonly ofClass: readonly InstalledController[]
+  readonly ofOtherClasses: readonly InstalledController[]
+}
+
 /**
- * Returns the options of the controller that serves the requested class, or else of the one with the class `nginx`, or
- * else of the first. `userOptions` override its container's arguments, which are also returned.
+ * Returns the options of the controller that serves the requested class, by default `nginx`. `userOptions` override its
+ * container's arguments.
  *
  * @param snapshot - where to look for the ConfigMap if no flag names it
  */
@@ -26,56 +41,106 @@ export function inferControllerOptions(
   snapshot: ClusterSnapshot = snapshotOf(
     objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => withDefaultNamespace(one)),
   ),
-): { readonly options: Partial<ControllerOptions>; readonly optionsFromArgs: Partial<ControllerOptions> | undefined } {
-  const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const controllerClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)?.spec?.controller
-  const optionsFromArgs = chooseInstalled(
-    objects.flatMap(readControllerArgs),
-    userOptions.ingressClass,
-    controllerClass,
-  )
-  const flags = mergeControllerFlags(optionsFromArgs, userOptions)
-  return {
-    options: { ...flags, configMap: flags.configMap ?? findConfigMap(snapshot, flags.ingressClass) },
-    optionsFromArgs,
-  }
-}
-
-function mergeControllerFlags(
-  installedArgs: Partial<ControllerOptions> | undefined,
-  userOptions: Partial<ControllerOptions>,
-): Partial<ControllerOptions> {
+): InferredOptions {
+  const installed = objects.flatMap(readControllers)
+  const ofClass = chooseControllers(installed, objects, userOptions)
+  const ofOtherClasses = installed.filter((one) => !ofClass.includes(one))
   // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
   // container listens on.
-  const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
-  return { ...installedFlags, ...withoutUndefined(userOptions) }
+  const { httpPort: _http, httpsPort: _https, ...installedFlags } = ofClass[0]?.args ?? {}
+  const flags = { ...installedFlags, ...withoutUndefined(userOptions) }
+  const takenConfigMaps = installed.flatMap(({ args }) => args.configMap ?? [])
+  const configMap = flags.configMap ?? findConfigMap(snapshot, takenConfigMaps, flags.ingressClass)
+  return { options: { ...flags, configMap }, ofClass, ofOtherClasses }
 }
 
-/**
- * Chooses among the controllers that are installed in the input, each given by its arguments.
- *
- * @param ingressClass - the class that the user requested, if any
- * @param controllerClass - the `spec.controller` of that IngressClass, if the input contains it
- */
-function chooseInstalled(
-  installed: readonly Partial<ControllerOptions>[],
-  ingressClass: string | undefined,
-  controllerClass: string | undefined,
-): Partial<ControllerOptions> | undefined {
-  const byClassName = installed.find((args) => (args.ingressClass ?? 'nginx') === (ingressClass ?? 'nginx'))
-  if (byClassName !== undefined) return byClassName
-  if (ingressClass === undefined) return installed[0]
-  return controllerClass === undefined ? undefined : installed.find((args) => args.controllerClass === controllerClass)
+const ingressClassOf = ({ args }: InstalledController): string =>
+  args.ingressClass ?? defaultControllerOptions.ingressClass
+
+const controllerClassOf = ({ args }: InstalledController): string =>
+  args.controllerClass ?? defaultControllerOptions.controllerClass
+
+function chooseControllers(
+  installed: readonly InstalledController[],
+  objects: readonly KubeObject[],
+  { ingressClass, controllerClass }: Partial<ControllerOptions>,
+): readonly InstalledController[] {
+  const className = ingressClass ?? defaultControllerOptions.ingressClass
+  const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
+  const ingresses: readonly Ingress[] = objects.filter(({ kind }) => kind === 'Ingress')
+  const controllersOf = (name: string): readonly InstalledController[] =>
+    controllersOfClass(installed, name, classes, ingresses)
+  const requested =
+    controllerClass === undefined
+      ? controllersOf(className)
+      : installed.filter((one) => controllerClassOf(one) === controllerClass)
+  if (requested.length > 0 || ingressClass !== undefined || controllerClass !== undefined)
+    return preferring(requested, (one) => ingressClassOf(one) === className)
+  // No controller has the default class. Another one stands for its own Ingresses, but not for those of that class.
+  const usedClasses = new Set(ingresses.flatMap((ingress) => classOf(ingress) ?? []))
+  const inUse = [...usedClasses].flatMap(controllersOf)
+  const first = installed.find((one) => inUse.includes(one)) ?? (usedClasses.has(className) ? undefined : installed[0])
+  if (first === undefined) return []
+  return installed.filter(
+    (one) => controllerClassOf(one) === controllerClassOf(first) && ingressClassOf(one) === ingressClassOf(first),
+  )
 }
 
-/** Returns the options of each container in the workload that runs an ingress-nginx compatible controller. */
-function readControllerArgs(object: KubeObject): readonly Partial<ControllerOptions>[] {
-  return (podTemplateOf(object)?.spec?.containers ?? []).flatMap(({ command = [], args = [] }) => {
+/** As in the daemon, an IngressClass selects by `--controller-class`, and the old annotation by `--ingress-class`. */
+function controllersOfClass(
+  installed: readonly InstalledController[],
+  name: string,
+  classes: readonly IngressClass[],
+  ingresses: readonly Ingress[],
+): readonly InstalledController[] {
+  const declared = classes.find(({ metadata }) => metadata?.name === name)
+  const byName = installed.filter((one) => ingressClassOf(one) === name)
+  const byController = installed.filter((one) => controllerClassOf(one) === declared?.spec?.controller)
+  if (byController.length > 0) return byController
+  const hasDefaultController = (one: InstalledController): boolean =>
+    controllerClassOf(one) === defaultControllerOptions.controllerClass
+  const members = ingresses.filter((ingress) => classOf(ingress) === name)
+  const usesAnnotation = members.length > 0 && members.every(({ spec }) => spec?.ingressClassName === undefined)
+  // Without the IngressClass, go by its name. ingress-nginx's chart leaves `--ingress-class=nginx` on a second
+  // controller, so the name does not count for one that has another IngressClass.
+  const mayOwnMissingClass = (one: InstalledController): boolean =>
+    declared === undefined &&
+    (hasDefaultController(one) || !classes.some(({ spec }) => spec?.controller === controllerClassOf(one)))
+  return preferring(
+    byName.filter((one) => usesAnnotation || one.args.classByName || mayOwnMissingClass(one)),
+    hasDefaultController,
+  )
+}
+
+/** Returns the preferred items, or all if there is none. */
+function preferring<T>(items: readonly T[], isPreferred: (item: T) => boolean): readonly T[] {
+  return items.some(isPreferred) ? items.filter(isPreferred) : items
+}
+
+function readControllers(workload: KubeObject): readonly InstalledController[] {
+  return (podTemplateOf(workload)?.spec?.containers ?? []).flatMap(({ command = [], args = [], env, image = '' }) => {
     const argv = [command, args].flat().map(String)
     if (!argv.some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg))) return []
-    const namespace = object.metadata?.namespace || 'default'
-    const expanded = argv.map((arg) => arg.replaceAll('$(POD_NAMESPACE)', namespace))
+    const variables = knownVariables(env ?? [], workload.metadata?.namespace || 'default')
+    const expanded = argv.map((arg) => arg.replaceAll(/\$\((\w+)\)/g, (text, name) => variables.get(name) ?? text))
     const shared = /--shared-gateways[= ](\S+)/.exec(expanded.join(' '))?.[1]?.split(',')
-    return { ...controllerOptionsOfArgs(expanded), ...(shared && { gateway: { ...offlineGatewayOptions, shared } }) }
+    const gateway = shared && { gateway: { ...offlineGatewayOptions, shared } }
+    return { workload, image, args: { ...controllerOptionsOfArgs(expanded), ...gateway } }
   })
+}
+
+interface EnvVar {
+  readonly name?: string
+  readonly value?: string
+  readonly valueFrom?: { readonly fieldRef?: { readonly fieldPath?: string } }
+}
+
+/** Returns the values of `$(NAME)` that the manifest determines. */
+function knownVariables(env: readonly EnvVar[], namespace: string): ReadonlyMap<string, string> {
+  const variables = new Map([['POD_NAMESPACE', namespace]])
+  for (const { name = '', value, valueFrom } of env) {
+    const known = valueFrom?.fieldRef?.fieldPath === 'metadata.namespace' ? namespace : value
+    if (known !== undefined) variables.set(name, known)
+  }
+  return variables
 }

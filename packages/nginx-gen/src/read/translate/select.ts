@@ -97,7 +97,9 @@ export function createNamespaceFilter(
   if (selector === undefined) return () => true
   return (namespace) => {
     const object = snapshot.namespaces.get(namespace)
-    return object !== undefined && matchesSelector(selector, object.metadata?.labels ?? {})
+    // The API server sets this label, so a manifest need not have it.
+    const labels = { ...object?.metadata?.labels, 'kubernetes.io/metadata.name': namespace }
+    return object !== undefined && matchesSelector(selector, labels)
   }
 }
 

@@ -1,33 +1,15 @@
-// Builds the simulated cluster for a scenario, which is a test file of `kubewire test`. The user's manifests are
-// combined with the objects under the scenario's `cluster` key, which replace those of the same kind, namespace and
-// name. `manifestObjects` infers what a live cluster would add, given the ingress controller's `flags`. Placeholders
-// in the scenario, such as `{{service/shop/tea}}`, become IP addresses in that cluster.
+// Replaces the placeholders of a scenario, such as `{{service/shop/tea}}`, with addresses.
 
-import { type ClusterSnapshot, joinHostPort, type KubeObject, printRef, refOf, snapshotOf } from '@kubewire/kube-model'
-import type { CaseFile } from '@kubewire/kube-model/cases'
-import { manifestObjects } from '@kubewire/kube-model/infer'
-import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
-import { inferControllerOptions } from '@kubewire/nginx-gen/internal'
+import { type ClusterSnapshot, joinHostPort, type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
 
 /**
- * Returns the scenario's data with the complete `cluster`, and with the placeholders in its other keys replaced.
+ * Returns the scenario with these objects as its `cluster`, and with the placeholders in its other keys replaced.
  *
  * @throws ArgumentError if an address placeholder names an object that does not exist
  */
-export function buildScenarioCluster(data: CaseFile['data'], manifests: readonly KubeObject[]): CaseFile['data'] {
-  const scenarioObjects = (data['cluster'] ?? []) as readonly KubeObject[]
-  const replaced = new Set(scenarioObjects.map((object) => printRef(refOf(object))))
-  const combined = [...manifests.filter((object) => !replaced.has(printRef(refOf(object)))), ...scenarioObjects]
-  const flags = controllerOptionsOfArgs((data['flags'] ?? []) as readonly string[])
-  // Without manifests, the scenario's objects are used as they are, and nothing is inferred.
-  const cluster =
-    manifests.length === 0
-      ? scenarioObjects
-      : manifestObjects(combined, inferControllerOptions(combined, flags).options)
-  const snapshot = snapshotOf(cluster)
-  const { cluster: _, ...rest } = data
-  return { ...(fillPlaceholders(rest, snapshot) as CaseFile['data']), cluster }
+export function withScenarioObjects<T extends object>(scenario: T, cluster: readonly KubeObject[]): T {
+  return { ...(fillPlaceholders({ ...scenario, cluster: [] }, snapshotOf(cluster)) as T), cluster }
 }
 
 /** Matches `{{endpoints/NAMESPACE/SERVICE}}`, optionally with `:PORT` (a name or number) after the Service. */

@@ -1,0 +1,119 @@
+// Finds the Ingresses that the real controller may treat differently, because the input lacks one of its settings.
+
+import { type Ingress, matchesSelector, type Problem, parseSelector, printRef, refOf } from '@kubewire/kube-model'
+import type { Translation } from '@kubewire/nginx-gen'
+import { hasAllOfKind } from '../input/completeness.ts'
+import type { IngressOptions } from '../input/ingress-input.ts'
+import type { Doubt, KnownObjects } from './doubt.ts'
+
+export interface DoubtfulIngress {
+  readonly ingress: Ingress
+  readonly doubt: Doubt
+}
+
+/** The parts of a controller's installation that the input does not show. */
+export interface UnknownSettings {
+  readonly configMap: boolean
+  /** True if, in addition, a flag shows that there is a ConfigMap. */
+  readonly namedConfigMap: boolean
+  /** Whether it is ingress-nginx, which accepts any directive in a snippet, or ingress-ts. */
+  readonly program: boolean
+}
+
+/** Returns a doubt if an unknown setting would remove the problem. */
+export function settingDoubt(unknown: UnknownSettings, problem: Problem): Doubt | undefined {
+  const { object, path: field, message, needsSetting, reason, effect } = problem
+  const isSnippet = field.endsWith('-snippet"]')
+  const action = effect === 'denies' ? 'denies the requests for' : 'rejects'
+  const what = `the controller ${action} ${printRef(object)}`
+  const cause = { object, field, message }
+  if (reason === 'UnsafeDirective' && unknown.program)
+    return {
+      ...cause,
+      what: `${what} only if it is ingress-ts without --allow-unsafe-snippet-directives`,
+      fix: "add the controller's workload to the input, or that flag to controller.flags of kubewire.yaml",
+    }
+  const fix = "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml"
+  if (isSnippet && effect === 'ignored' && unknown.namedConfigMap)
+    return {
+      ...cause,
+      what: `the controller ignores a snippet of ${printRef(object)} without allow-snippet-annotations`,
+      fix,
+    }
+  if (needsSetting === undefined || !unknown.configMap) return undefined
+  const keys = isSnippet ? `allow-snippet-annotations and ${needsSetting}` : needsSetting
+  return {
+    ...cause,
+    what: `${what} under its default settings (${keys}; see controller.config of kubewire.yaml)`,
+    fix,
+  }
+}
+
+/** Returns the Ingresses that only unknown settings reject or deny, and those of doubtful namespaces. */
+export function findDoubtfulIngresses(
+  { input }: KnownObjects,
+  { accepted, refused, problems }: Translation,
+  unknown: UnknownSettings,
+  namespaceDoubts: WatchedNamespaces['doubts'],
+): readonly DoubtfulIngress[] {
+  const certainRejections = problems.filter((one) => one.effect === 'rejects' && !settingDoubt(unknown, one))
+  const certainlyRejected = new Set(certainRejections.map(({ object }) => printRef(object)))
+  return [
+    ...[...accepted, ...refused].map((object) => ({ object, doubt: namespaceDoubts.get(object.namespace ?? '') })),
+    ...problems.map((problem) => ({ object: problem.object, doubt: settingDoubt(unknown, problem) })),
+  ].flatMap(({ object, doubt }) => {
+    if (doubt === undefined || object.kind !== 'Ingress' || certainlyRejected.has(printRef(object))) return []
+    const ingress = input.snapshot.ingresses.get(object.name, object.namespace)
+    return ingress ? { ingress, doubt: { object, ...doubt } } : []
+  })
+}
+
+interface WatchedNamespaces {
+  /** Makes the controller watch the doubtful namespaces too, so that `diff` and `lint` see their Ingresses. */
+  readonly options: IngressOptions
+  readonly doubts: ReadonlyMap<string, Doubt>
+}
+
+const nameLabel = 'kubernetes.io/metadata.name'
+
+/** @param peers - the flags of the other controllers of the same class, which may divide the namespaces among them */
+export function resolveWatchedNamespaces(
+  known: KnownObjects,
+  flags: IngressOptions,
+  peers: readonly IngressOptions[],
+): WatchedNamespaces {
+  const doubts = new Map<string, Doubt>()
+  const unwatched: string[] = []
+  for (const name of new Set([...known.input.snapshot.ingresses].map((one) => refOf(one).namespace ?? ''))) {
+    const isWatched = watches(known, flags, name)
+    if (isWatched === true) continue
+    if (isWatched !== false) doubts.set(name, isWatched)
+    else if (peers.every((peer) => watches(known, peer, name) === false)) unwatched.push(name)
+    else
+      doubts.set(name, {
+        what: `another controller of the same class watches namespace ${name}`,
+        fix: 'give its --watch-namespace and --configmap',
+      })
+  }
+  const watchNamespaceSelector = unwatched.length > 0 ? `${nameLabel} notin (${unwatched.join()})` : ''
+  return { doubts, options: doubts.size > 0 ? { watchNamespace: '', watchNamespaceSelector } : {} }
+}
+
+function watches(
+  { input, isComplete }: KnownObjects,
+  { watchNamespace, watchNamespaceSelector }: IngressOptions,
+  name: string,
+): boolean | Doubt {
+  const value = watchNamespace || watchNamespaceSelector
+  if (!value) return true
+  const flag = watchNamespace ? '--watch-namespace' : '--watch-namespace-selector'
+  const what = `it is not known whether ${flag}=${value} includes namespace ${name}`
+  if (value.includes('$')) return { what, fix: "give the flag's value, as in controller.flags of kubewire.yaml" }
+  if (watchNamespace) return watchNamespace === name
+  const selector = parseSelector(value) ?? []
+  const namespace = input.objects.findLast(({ kind, metadata }) => kind === 'Namespace' && metadata?.name === name)
+  const hasLabels = namespace !== undefined || hasAllOfKind(input, isComplete, 'Namespace')
+  const decidable = selector.filter(({ key }) => hasLabels || key === nameLabel)
+  if (!matchesSelector(decidable, { ...namespace?.metadata?.labels, [nameLabel]: name })) return false
+  return decidable.length === selector.length || { what, fix: `add Namespace ${name} to the input` }
+}

@@ -1,0 +1,76 @@
+// Defines `Doubt`, and the doubts about single objects that all kinds of traffic share.
+
+import { groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { hasAllOfKind } from '../input/completeness.ts'
+import type { Input } from '../input/input.ts'
+import { podIndex } from '../input/pod-index.ts'
+import { endpointSlicesOf } from '../input/slices-of.ts'
+
+/** Why a simulated answer rests on a guess. Neither an assertion about it nor the negation passes. */
+export interface Doubt {
+  readonly what: string
+  /** Names the setting or object that would decide the answer. */
+  readonly fix: string
+  readonly object?: ObjectRef
+  readonly field?: string
+  readonly message?: string
+  /** True if an assertion that expects exactly the simulated answer still passes, because it states the missing fact. */
+  readonly allowsExpected?: boolean
+}
+
+/** The objects, and whether they are declared to be the whole cluster. */
+export interface KnownObjects {
+  readonly input: Input
+  readonly isComplete: boolean
+}
+
+/** Prints the first doubt that leaves an assertion undecided. `isMet` says whether the simulated answer satisfies it. */
+export function whyUndecided(doubts: readonly Doubt[], isMet = false): string | undefined {
+  const doubt = doubts.find(({ allowsExpected }) => !(allowsExpected && isMet))
+  return doubt && `${doubt.what}; ${doubt.fix}`
+}
+
+const rejectionsOf = memoizeByIdentity((problems: Input['problems']) =>
+  groupBy(
+    problems.filter(({ code }) => code === 'CLI_REFUSED'),
+    ({ object }) => printRef(object),
+  ),
+)
+
+/** If the API server rejects an object, the cluster has an earlier version of it, or none. */
+export function invalidObjectDoubts({ input }: KnownObjects, objects: readonly ObjectRef[]): readonly Doubt[] {
+  return objects
+    .flatMap((object) => rejectionsOf(input.problems).get(printRef(object)) ?? [])
+    .map(({ object, path: field, message }) => ({
+      what: `the API server rejects ${printRef(object)}: ${field}: ${message}`,
+      fix: 'correct the field',
+      object,
+      field,
+      message,
+    }))
+}
+
+/** Doubts that a Service has no endpoints, if something outside the files may create them. */
+export function unknownPodDoubts({ input, isComplete }: KnownObjects, object: ObjectRef): readonly Doubt[] {
+  const { snapshot, objects } = input
+  if (hasAllOfKind(input, isComplete, 'EndpointSlice', object.namespace)) return []
+  const service = snapshot.services.get(object.name, object.namespace)
+  if (service !== undefined) {
+    const { selector: matchLabels = {}, type } = service.spec ?? {}
+    const selectsPods =
+      Object.keys(matchLabels).length > 0 && podIndex(objects).select(object.namespace, { matchLabels }).length > 0
+    if (type === 'ExternalName' || selectsPods || endpointSlicesOf(snapshot, service).length > 0) return []
+  }
+  const what = `the Pods of ${printRef(object)} are not in the files`
+  return [{ what, fix: 'pass isComplete if there are none, or add their workload', object, allowsExpected: true }]
+}
+
+/** Doubts any denial, if a subdirectory with networking objects was not read. */
+export function denialDoubts({ input, isComplete }: KnownObjects): readonly Doubt[] {
+  if (isComplete) return []
+  return (input.unreadSubdirectories ?? []).map((directory) => ({
+    what: `the subdirectory ${directory} was not read, and its objects may allow this`,
+    fix: 'list it under manifests or, if it is not deployed, list the files instead of their directory',
+  }))
+}

@@ -1,0 +1,36 @@
+// Gives a scenario of `flows` the objects, Pod CIDR and doubts of its cluster.
+
+import type { ProxyCase } from '@kubewire/iptables-gen/cases'
+import { manifestObjects } from '@kubewire/kube-model/infer'
+import type { Doubt, KnownObjects } from '../cluster/doubt.ts'
+import { resolveCluster } from '../cluster/resolve-cluster.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
+import { withScenarioObjects } from './placeholders.ts'
+import { type ResolvedScenario, stagesOf } from './stages.ts'
+
+/** Without `manifests`, the scenario's objects are used as they are. */
+export function resolveFlowScenario(
+  written: ProxyCase,
+  manifests: KnownObjects | undefined,
+): ResolvedScenario<ProxyCase> {
+  if (manifests === undefined) return { scenario: withScenarioObjects(written, written.cluster ?? []) }
+  const { input, isComplete } = manifests
+  const config = { ...(input.podCidrs && { clusterCIDR: input.podCidrs.join() }), ...written.config }
+  // A DaemonSet has a Pod on the node under test, even if the files have no Nodes.
+  const assumedNodes =
+    input.snapshot.nodes.size === 0 ? [{ kind: 'Node', metadata: { name: config.nodeName ?? 'node-a' } }] : []
+  const objects = manifestObjects([...input.objects.filter(isAnalysedKind), ...assumedNodes]).filter(
+    ({ kind }) => kind !== 'Node' || assumedNodes.length === 0,
+  )
+  const scenario = withScenarioObjects({ ...written, config }, objects)
+  const doubts = new Map<string, readonly Doubt[]>()
+  for (const stage of stagesOf(input, scenario, scenario.steps)) {
+    const cluster = resolveCluster(stage.input, { isComplete })
+    for (const [index, flow] of (stage.keys.flows ?? []).entries()) {
+      const { verdict = 'accept', dnat } = flow.expect
+      const denial = verdict !== 'accept' || dnat?.length === 0 ? cluster.doubts.denial() : []
+      doubts.set(`${stage.prefix}flows[${index}]`, [...cluster.doubts.packet(flow), ...denial])
+    }
+  }
+  return { scenario, doubts }
+}
