@@ -23,6 +23,7 @@ import { whyNoNetns } from '../harness/netns.ts'
 import type { DifferentialOptions } from './dns.ts'
 import { type RandomCluster, randomProxyCluster } from './proxy-cluster.ts'
 import { connectionDifference } from './proxy-connections.ts'
+import { changesOnlyEndpoints, cleanUpStep, comparableFlows } from './proxy-flows.ts'
 import { packetDifference, randomPackets } from './proxy-packets.ts'
 import { type Seeded, seeded } from './seeded.ts'
 
@@ -140,10 +141,15 @@ async function compareCluster(run: Run, { config, stack, cluster, steps }: Rando
     await compare('start')
     for (const [i, { step, objects: after, flows, restarts }] of steps.entries()) {
       if (restarts) await Promise.all(all.map((driver) => driver.restart?.()))
-      if (flows.length > 0) await Promise.all([ours, theirs].map((driver) => driver.seed(flows)))
+      if (flows.length > 0) {
+        await Promise.all([ours, theirs].map((driver) => driver.seed(comparableFlows(flows, config))))
+        await Promise.all(all.map((driver) => driver.step(cleanUpStep(i))))
+        tell('flows', `before step ${i}`, await settled(() => flowDifference(run)))
+      }
       await Promise.all(all.map((driver) => driver.step(step)))
       objects = after
-      if (flows.length > 0) tell('flows', `step ${i}`, await settled(() => flowDifference(run)))
+      if (flows.length > 0 && changesOnlyEndpoints(step))
+        tell('flows', `step ${i}`, await settled(() => flowDifference(run)))
       await compare(`step ${i}`)
     }
     for (const packet of randomPackets(random, objects, stack, 2))
