@@ -19,6 +19,7 @@ import { type ProxyConfigFile, readConfigFile } from './config/watch-config.ts'
 import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
 import { mayLeaveActiveRules, toCleanupFailures } from './kernel/cleanup-table.ts'
+import { createCommitMonitor } from './kernel/commit-monitor.ts'
 import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
 import { writeSysctls } from './kernel/platform.ts'
 import { routeLocalnetSysctl, writeSysctl } from './kernel/sysctls.ts'
@@ -88,7 +89,10 @@ async function main(argv: readonly string[]): Promise<number> {
 
 async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<number> {
   // Whatever could not be removed, with the reason. `toCleanupFailures` turns an exception into such an entry.
-  const failures = [...(await cleanUpEverything().catch(toCleanupFailures)), ...(await cleanUpIpvs(configuration))]
+  const failures = [
+    ...(await cleanUpEverything(createCommitMonitor(log)).catch(toCleanupFailures)),
+    ...(await cleanUpIpvs(configuration)),
+  ]
   for (const { reason, isUnreferenced } of failures)
     if (isUnreferenced) log.warn('Removed the jumps, but not the unused KUBE- chains', { err: reason })
     else log.error('Failed to remove some rules; run --cleanup again after fixing the cause', { err: reason })

@@ -7,7 +7,7 @@ import { createConntrackNetlink } from './conntrack-netlink.ts'
 import { createConntrackProgram } from './conntrack-program.ts'
 import { loadNetlink } from './netlink.ts'
 
-/** Returns a client that makes the choice on first use, so that a node without UDP Services never loads koffi. */
+/** Returns a client that makes the choice on first use, which a node without UDP Services never reaches. */
 export function createLazyConntrack(log: Log): Conntrack {
   let chosen: Conntrack | undefined
   const choose = (): Conntrack => {

@@ -3,6 +3,7 @@
 
 import { planCleanup } from '@kubewire/iptables-gen'
 import { type CleanupScope, listCleanupChains, listCleanupJumps } from '@kubewire/iptables-gen/internal'
+import { keepIfAbandoned } from './commit-monitor.ts'
 import type { Iptables, IptablesVariant } from './iptables.ts'
 import { IptablesError } from './iptables-errors.ts'
 import { isMissingLegacyTable, readTable } from './read-table.ts'
@@ -12,11 +13,13 @@ export interface CleanupFailure {
   readonly reason: string
   /** True if only chains remain and the jumps to them are gone, so that they match no packets. */
   readonly isUnreferenced?: boolean
+  /** True if the table's read was abandoned, so that a later attempt may remove more. */
+  readonly isAbandoned?: boolean
   /** True if the process may not read an iptables-legacy table. Whether that has old rules is unknown. */
   readonly isDenied?: boolean
 }
 
-/** Receives the listing of rules that are about to be removed. */
+/** Receives the listing of rules that are about to be removed. It is empty if they could not be listed. */
 export type RuleListingListener = (listing: string) => void
 
 interface TableCleanup {
@@ -50,7 +53,10 @@ export async function cleanUpTable(
     if (await isMissingLegacyTable(iptables.family, variant, table)) return []
     const readResult = await readTable(iptables, table)
     if (readResult.kind === 'absent') return []
-    if (readResult.kind === 'unreadable') return await cleanUpUnreadable(cleanup, readResult.reason, onRulesListed)
+    if (readResult.kind === 'unreadable') {
+      const failures = await cleanUpUnreadable(cleanup, readResult.reason, onRulesListed)
+      return readResult.isAbandoned ? failures.map((failure) => ({ ...failure, isAbandoned: true })) : failures
+    }
     // The plan is input for iptables-restore, and is empty if there is nothing to remove.
     const plan = planCleanup(readResult.listing, scope)
     if (plan === '') return []
@@ -76,11 +82,11 @@ async function cleanUpUnreadable(
   const { iptables, variant, table, scope } = cleanup
   const chains: string[] = []
   for (const chain of listCleanupChains(table, scope)) {
-    const listing = await iptables.listChain(table, chain)
+    const listing = await iptables.listChain(table, chain).catch(keepIfAbandoned)
     if (listing === undefined) continue
     chains.push(chain)
-    // A chain with native nft rules exists, but has no printable listing.
-    if (typeof listing === 'string') onRulesListed?.(listing)
+    // The chain has native nft rules, or its read was abandoned, if there is no text.
+    onRulesListed?.(typeof listing === 'string' ? listing : '')
   }
   if (chains.length === 0) return []
   await deleteJumps(cleanup)

@@ -17,6 +17,7 @@ import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
 import type { CleanupScope } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type CleanupFailure, cleanUpTable, type RuleListingListener, toCleanupFailures } from './cleanup-table.ts'
+import { AbandonedReadError, type CommitMonitor, keepIfAbandoned, noCommitMonitor } from './commit-monitor.ts'
 import { createIptables, type Iptables, type IptablesVariant, isVariantInstalled } from './iptables.ts'
 import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
@@ -61,32 +62,40 @@ async function cleanUpObsoleteChains(iptables: Iptables, variant: IptablesVarian
 export async function cleanUpNftables(
   family: IpFamily,
   onRulesListed?: RuleListingListener,
+  monitor: CommitMonitor = noCommitMonitor,
 ): Promise<readonly CleanupFailure[]> {
-  const nft = createNft()
-  if (!(await nft.hasTable(family))) return []
-  // Delete the table even if this version of nft cannot list it.
-  onRulesListed?.((await nft.listTable(family).catch(() => undefined)) ?? '')
+  const nft = createNft(undefined, { monitor })
+  const hasTable = await nft.hasTable(family).catch(keepIfAbandoned)
+  if (hasTable === false) return []
+  // Delete the table even if it cannot be listed.
+  if (hasTable instanceof AbandonedReadError) onRulesListed?.('')
+  else onRulesListed?.((await nft.listTable(family).catch(() => undefined)) ?? '')
   return nft.deleteTable(family).then(() => [], toCleanupFailures)
 }
 
 /** Removes the proxy's rules from both iptables-nft and iptables-legacy. */
 async function cleanUpBothVariants(
   family: IpFamily,
+  monitor: CommitMonitor,
   onRulesListed?: RuleListingListener,
 ): Promise<readonly CleanupFailure[]> {
   const failures: CleanupFailure[] = []
   for (const variant of ['nft', 'legacy'] as const)
     failures.push(
-      ...(await cleanUpIptables(await findIptablesForVariant(family, variant), variant, 'all', onRulesListed)),
+      ...(await cleanUpIptables(await findIptablesForVariant(family, variant, monitor), variant, 'all', onRulesListed)),
     )
   return failures
 }
 
 /** Returns a wrapper that runs a variant's programs, such as `iptables-nft`. Some nodes name them just `iptables`. */
-async function findIptablesForVariant(family: IpFamily, variant: IptablesVariant): Promise<Iptables> {
-  const suffixedIptables = createIptables(family, variant)
+async function findIptablesForVariant(
+  family: IpFamily,
+  variant: IptablesVariant,
+  monitor: CommitMonitor,
+): Promise<Iptables> {
+  const suffixedIptables = createIptables(family, variant, monitor)
   if (isVariantInstalled(family, variant)) return suffixedIptables
-  const defaultIptables = createIptables(family)
+  const defaultIptables = createIptables(family, undefined, monitor)
   // `throwIfInconclusive` rethrows a temporary failure, and turns any other, such as a missing program, into
   // `undefined`.
   const defaultVersion = await defaultIptables.version().catch(throwIfInconclusive)
@@ -106,12 +115,12 @@ export async function cleanUpOtherModes(
   onRulesListed: RuleListingListener,
   mayHaveObsoleteChains = true,
 ): Promise<readonly CleanupFailure[]> {
-  const { family } = activeFamily
-  if (activeFamily.kind === 'nftables') return cleanUpBothVariants(family, onRulesListed)
+  const { family, monitor } = activeFamily
+  if (activeFamily.kind === 'nftables') return cleanUpBothVariants(family, monitor, onRulesListed)
   const otherVariant = activeFamily.variant === 'nft' ? 'legacy' : 'nft'
   return [
-    ...(await cleanUpNftables(family, onRulesListed)),
-    ...(await cleanUpIptables(createIptables(family, otherVariant), otherVariant, 'all', onRulesListed)),
+    ...(await cleanUpNftables(family, onRulesListed, monitor)),
+    ...(await cleanUpIptables(createIptables(family, otherVariant, monitor), otherVariant, 'all', onRulesListed)),
     ...(mayHaveObsoleteChains
       ? await cleanUpObsoleteChains(activeFamily.iptables, activeFamily.variant).catch(toCleanupFailures)
       : []),
@@ -119,9 +128,12 @@ export async function cleanUpOtherModes(
 }
 
 /** Removes the iptables and nftables rules of every mode, variant and IP family, for `--cleanup`. */
-export async function cleanUpEverything(): Promise<readonly CleanupFailure[]> {
+export async function cleanUpEverything(monitor: CommitMonitor = noCommitMonitor): Promise<readonly CleanupFailure[]> {
   const failures: CleanupFailure[] = []
   for (const family of [4, 6] as const)
-    failures.push(...(await cleanUpBothVariants(family)), ...(await cleanUpNftables(family)))
+    failures.push(
+      ...(await cleanUpBothVariants(family, monitor)),
+      ...(await cleanUpNftables(family, undefined, monitor)),
+    )
   return failures
 }

@@ -6,13 +6,16 @@ import { type AuditedChain, auditChain, printRestoreRule, type Ruleset, splitWor
 import { allowsForeignRules, extractChainListings, planAuditTurn } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createAuditBudget } from './audit-budget.ts'
+import { AbandonedReadError, type CommitMonitor, keepIfAbandoned } from './commit-monitor.ts'
 import { type Iptables, type IptablesVariant, unprintableChain } from './iptables.ts'
 import { readTable } from './read-table.ts'
+import type { VerifiedChains } from './verified-chains.ts'
 
 interface IptablesAuditOptions {
   readonly family: IpFamily
   readonly variant: IptablesVariant
   readonly iptables: Pick<Iptables, 'save' | 'hasRule' | 'listChain'>
+  readonly monitor?: CommitMonitor
   readonly clock: Pick<Clock, 'nowMs'>
 }
 
@@ -37,11 +40,22 @@ const serviceChainsPerTurn = 32
 /** Returns a function that runs one turn, and describes the first difference that it finds. */
 export function createIptablesAudit(
   options: IptablesAuditOptions,
+  verified: VerifiedChains,
   betweenSyncs: BetweenSyncs,
 ): () => Promise<string | undefined> {
   const budget = createAuditBudget(options.clock)
   let position = 0
+  const auditRead = async (read: AuditRead): Promise<string | undefined> => {
+    const startMs = options.clock.nowMs()
+    const epoch = options.monitor?.epoch()
+    const difference = await findDifference(read, options).catch(keepIfAbandoned)
+    budget.charge(read.name, startMs)
+    if (difference === undefined) verified.add(read.name, epoch)
+    return difference instanceof AbandonedReadError ? undefined : difference
+  }
   return async () => {
+    if (verified.hasAll()) return undefined
+    if (position === 0) verified.endRound()
     let plan: TurnPlan | undefined
     let difference: string | undefined
     /** Resolves to whether the turn continues. */
@@ -52,9 +66,7 @@ export function createIptablesAudit(
       const read = plan.reads[index]
       if (read === undefined) return false
       if (!budget.takeTurn(read.name)) return true
-      const startMs = options.clock.nowMs()
-      difference = await findDifference(read, options)
-      budget.charge(read.name, startMs)
+      if (!verified.has(read.name)) difference = await auditRead(read)
       const isLast = read === plan.reads.at(-1)
       if (isLast) position = plan.nextPosition
       return !isLast && difference === undefined

@@ -7,10 +7,12 @@
 
 import { planRestore, printStepParts, type RestoreStep, type Ruleset } from '@kubewire/iptables-gen'
 import { createCommandQueue } from './command-queue.ts'
-import { createInstalledRulesReader, type InstalledRulesReaderOptions } from './installed-rules.ts'
+import { noCommitMonitor } from './commit-monitor.ts'
+import { createInstalledRulesReader, type InstalledRules, type InstalledRulesReaderOptions } from './installed-rules.ts'
 import type { Iptables } from './iptables.ts'
 import { createIptablesAudit } from './iptables-audit.ts'
 import type { RuleBackend, WrittenRuleCounts } from './rule-backend.ts'
+import { createVerifiedChains } from './verified-chains.ts'
 
 export interface IptablesBackendOptions extends InstalledRulesReaderOptions {
   readonly iptables: Pick<Iptables, 'save' | 'restore' | 'restoreInLongLivedProcess' | 'hasRule' | 'listChain'>
@@ -39,37 +41,47 @@ const maxSmallTransactionLength = 65_536
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
   // The rules in the kernel. They are unknown before the first sync, during a restore, and after a failed one.
   let installed: Ruleset | undefined
-  let prefetchedRules: Promise<Ruleset> | undefined
+  let prefetchedRules: Promise<InstalledRules> | undefined
+  const verified = createVerifiedChains(options.monitor ?? noCommitMonitor)
   const reader = createInstalledRulesReader(options)
   // Cleared after the first successful sync.
   let onFirstListing = options.onFirstListing
-  const loadInstalledRules = (isFullSync: boolean): Promise<Ruleset> => {
-    const started = isFullSync || installed === undefined ? reader.read(onFirstListing) : Promise.resolve(installed)
+  const loadInstalledRules = (isFullSync: boolean): Promise<InstalledRules> => {
+    const remembered = installed
+    if (!isFullSync && remembered !== undefined)
+      return Promise.resolve({ epoch: undefined, toRuleset: async () => remembered })
+    const started = reader.read(onFirstListing)
     // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
     started.catch(() => {})
     return started
   }
-  const install = async (ruleset: Ruleset, isFullSync: boolean): Promise<WrittenRuleCounts> => {
-    const before = await (prefetchedRules ?? loadInstalledRules(isFullSync))
+  const install = async (ruleset: Ruleset, isFullSync: boolean, isRoutine: boolean): Promise<WrittenRuleCounts> => {
+    const { epoch, toRuleset } = await (prefetchedRules ?? loadInstalledRules(isFullSync))
     prefetchedRules = undefined
+    const before = await toRuleset(isRoutine ? installed : undefined)
     // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
     installed = undefined
     // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
     const writtenRuleCounts = await applySteps(planRestore(before, ruleset, { backend: options.variant }), options)
     installed = ruleset
+    // A full sync has compared every chain, like a whole round of the audit.
+    if (isFullSync) verified.addAll(epoch)
     onFirstListing = undefined
     return writtenRuleCounts
   }
   // Syncs and the audit's reads share a queue, so that each listing belongs to a known ruleset.
   const { enqueue } = createCommandQueue()
-  const runAuditTurn = createIptablesAudit(options, (task) => enqueue(() => task(installed)))
+  const runAuditTurn = createIptablesAudit(options, verified, (task) => enqueue(() => task(installed)))
   return {
     prefetchInstalledRules(isFullSync) {
       prefetchedRules = loadInstalledRules(isFullSync)
     },
-    apply: (built, _options, isFullSync) => enqueue(() => install(built.ruleset, isFullSync)),
+    apply: (built, _options, isFullSync, isRoutine = false) =>
+      enqueue(() => install(built.ruleset, isFullSync, isRoutine)),
     async audit() {
-      if (await reader.hasNatBecomeReadable()) options.onNatReadable()
+      // With iptables-nft, a sync would restart the read.
+      const check = options.variant === 'nft' ? enqueue(reader.hasNatBecomeReadable) : reader.hasNatBecomeReadable()
+      if (await check) options.onNatReadable()
       return runAuditTurn()
     },
   }

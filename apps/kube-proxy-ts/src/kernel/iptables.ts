@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createCommandQueue } from './command-queue.ts'
+import { type CommitMonitor, noCommitMonitor } from './commit-monitor.ts'
 import {
   commandError,
   exitStatus,
@@ -34,7 +35,7 @@ export interface IptablesVersion {
 /** Returned by `listChain` for a chain that contains native nft rules, which iptables cannot print. */
 export const unprintableChain: unique symbol = Symbol('unprintable')
 
-/** The iptables commands of one IP family. */
+/** The iptables commands of one IP family. `save`, `hasChain` and `listChain` may throw `AbandonedReadError`. */
 export interface Iptables {
   readonly family: IpFamily
   /** Runs `iptables --version`. Throws `IPT_MISSING` if iptables is not installed. */
@@ -89,12 +90,19 @@ const echoTimeoutMs = 2000
 
 /**
  * Creates a wrapper for `iptables` or `ip6tables`. With `variant` it runs the programs of that variant, such as
- * `iptables-nft`, and otherwise the default ones in the PATH.
+ * `iptables-nft`, and otherwise the default ones in the PATH. `nftMonitor` applies once the variant is known to be nft.
  */
-export function createIptables(family: IpFamily, variant?: IptablesVariant): Iptables {
+export function createIptables(
+  family: IpFamily,
+  variant?: IptablesVariant,
+  nftMonitor: CommitMonitor = noCommitMonitor,
+): Iptables {
+  let monitor = variant === 'nft' ? nftMonitor : noCommitMonitor
   const name = programName(family, variant)
   const { enqueue, pendingCommands } = createCommandQueue()
   const runQueued: typeof runNow = (program, args, extraOptions) => enqueue(() => runNow(program, args, extraOptions))
+  const runListing = (program: string, args: readonly string[]): Promise<CommandResult> =>
+    monitor.read(`${program} ${args.join(' ')}`, (signal) => runNow(program, args, { signal }))
   const persistentRestore = createPersistentProcess(`${name}-restore`, restoreArgs, {
     doneLine,
     timeoutMs: commandTimeoutMs,
@@ -108,10 +116,17 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     // `isDone` means that `doneLine` was echoed.
     if (result.isDone !== true && result.exitCode !== 0) throw restoreError(`${name}-restore`, result, chunks)
   }
+  const restoreInLongLivedProcess = async (text: string): Promise<void> => {
+    canReuseProcess ??= enqueue(() => persistentRestore.printsDoneLine(echoTimeoutMs))
+    if (!(await canReuseProcess)) return restore([text])
+    const result = await enqueue(() => withIptablesErrors(persistentRestore.feed(text)))
+    // The process should keep waiting for input, so an exit is a failure whatever its status.
+    if (result.isDone !== true) throw restoreError(`${name}-restore`, result, [text], result.linesBefore)
+  }
   // Runs `iptables`. Throws if the result is inconclusive (exit status 4, or SIGKILL), and leaves other statuses to the
   // caller.
-  const runIptables = async (args: readonly string[]): Promise<CommandResult> => {
-    const result = await runQueued(name, [...lockArgs, ...args])
+  const runIptables = async (args: readonly string[], run = runNow): Promise<CommandResult> => {
+    const result = await enqueue(() => run(name, [...lockArgs, ...args]))
     if (result.exitCode === exitStatus.resourceProblem)
       throw commandError(isLocked(result) ? 'IPT_LOCK' : 'IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     if (result.signal === 'SIGKILL') throw commandError('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
@@ -143,7 +158,9 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       if (result.signal !== undefined) throw commandError('IPT_COMMAND', `${name} --version`, result)
       const { stdout } = result
       const version = /v([0-9]+(?:\.[0-9]+)+)/.exec(stdout)?.[1] ?? '0'
-      return { version, variant: stdout.includes('nf_tables') ? 'nft' : 'legacy' }
+      const isNft = stdout.includes('nf_tables')
+      if (isNft) monitor = nftMonitor
+      return { version, variant: isNft ? 'nft' : 'legacy' }
     },
     async assertUsable() {
       const result = await runIptables(['-t', 'nat', '-S', 'POSTROUTING'])
@@ -156,29 +173,34 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       // concurrently.
       const pending = pendingCommands()
       if (pending !== undefined) await pending
-      const result = await runNow(`${name}-save`, ['-t', table])
+      const result = await runListing(`${name}-save`, ['-t', table])
       if (result.exitCode === 0) return result.stdout
       throw commandError(isUnsupported(result) ? 'IPT_UNSUPPORTED' : 'IPT_SAVE', `${name}-save -t ${table}`, result)
     },
-    restore,
-    async restoreInLongLivedProcess(text) {
-      canReuseProcess ??= enqueue(() => persistentRestore.printsDoneLine(echoTimeoutMs))
-      if (!(await canReuseProcess)) return restore([text])
-      const result = await enqueue(() => withIptablesErrors(persistentRestore.feed(text)))
-      // The process should keep waiting for input, so an exit is a failure whatever its status.
-      if (result.isDone !== true) throw restoreError(`${name}-restore`, result, [text], result.linesBefore)
-    },
+    restore: (chunks) =>
+      monitor.write(
+        () => restore(chunks),
+        () => countCommits(chunks),
+      ),
+    restoreInLongLivedProcess: (text) =>
+      monitor.write(
+        () => restoreInLongLivedProcess(text),
+        () => countCommits([text]),
+      ),
     async ensureChain(table, chain) {
-      const result = await runIptables(['-t', table, '-N', chain])
+      const result = await monitor.write(
+        () => runIptables(['-t', table, '-N', chain]),
+        ({ exitCode }) => (exitCode === 0 ? 1 : 0),
+      )
       if (result.exitCode === 0) return true
       if (result.exitCode === exitStatus.otherProblem) return false
       throw commandError('IPT_COMMAND', `${name} -N ${chain}`, result)
     },
     async hasChain(table, chain) {
-      return (await runIptables(['-t', table, '-S', chain])).exitCode === 0
+      return (await runIptables(['-t', table, '-S', chain], runListing)).exitCode === 0
     },
     async listChain(table, chain) {
-      const result = await runIptables(['-t', table, '-S', chain])
+      const result = await runIptables(['-t', table, '-S', chain], runListing)
       if (result.exitCode === 0) return result.stdout
       if (failedOnNativeRule(result)) return unprintableChain
       if (result.exitCode === exitStatus.otherProblem) {
@@ -226,6 +248,10 @@ function programName(family: IpFamily, variant: IptablesVariant | undefined): st
 // chain.
 function isBuiltIn(chain: string): boolean {
   return /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/.test(chain)
+}
+
+function countCommits(chunks: Iterable<string>): number {
+  return [...chunks].reduce((sum, chunk) => sum + (chunk.match(/^COMMIT$/gm)?.length ?? 0), 0)
 }
 
 function* followedBy(chunks: Iterable<string>, end: string): Generator<string> {

@@ -1,4 +1,4 @@
-// Opens NETLINK_NETFILTER sockets, which the proxy uses to list and delete conntrack entries. Node.js has no netlink
+// Opens NETLINK_NETFILTER sockets, for conntrack entries and the nftables generation. Node.js has no netlink
 // API, so this file calls libc through koffi, an optional npm package for calling C functions.
 //
 // The kernel handles a request during `send`, and produces the next part of a table dump during `recv`. A non-blocking

@@ -1,6 +1,7 @@
 // Installs the generated rules of one IP family in nftables mode. A partial sync loads only the difference from the
 // table that was loaded last. A full sync computes the difference from the output of `nft list table`, the
-// "listing", instead. After a failed sync, the next one replaces the whole table.
+// "listing", instead. After a failed sync, the next one replaces the whole table. So does a full sync whose listing is
+// abandoned, unless it is routine.
 //
 // Each sync calls `prefetchInstalledRules`, which starts the listing while the new rules are being generated, and then
 // `apply`. On a kernel that cannot delete an unused chain at once, a sync only flushes the chain, and a later sync
@@ -25,13 +26,17 @@ import {
   printNftRemoval,
 } from '@kubewire/iptables-gen'
 import type { Cidr, IpFamily } from '@kubewire/kube-model'
+import { createCommandQueue } from './command-queue.ts'
+import { AbandonedReadError, type CommitMonitor, keepIfAbandoned, noCommitMonitor } from './commit-monitor.ts'
 import type { Nft } from './nft.ts'
 import { type AuditHistory, triageDifferences } from './nft-audit.ts'
+import { createReadSchedule } from './read-schedule.ts'
 import type { RuleBackend } from './rule-backend.ts'
 
 export interface NftBackendOptions {
   readonly family: IpFamily
   readonly nft: Pick<Nft, 'load' | 'listTable'>
+  readonly monitor?: CommitMonitor
   /** `kube-proxy`, the default, has chains for each Service port. `flat` has a fixed number of chains. */
   readonly layout?: NftLayout
   /** Whether this nft version accepts rules inside `add chain { … }`. */
@@ -56,28 +61,26 @@ interface NftBackendState extends AuditHistory {
   installed?: BuiltNftTable | undefined
   /** Whether the last sync failed, in which case the next one replaces the table. */
   hasFailed: boolean
+  /** Whether an audit has found a difference since the last full sync. Another audit would take it for formatting. */
+  awaitsRepair: boolean
   /**
    * The chains that await deletion, with the time at which each was flushed. Empty if `canDeleteChainsImmediately` is
    * true.
    */
   flushedAtMs: Map<string, number>
-  nextAuditMs: number
 }
 
-// An audit checks whether another process has changed the rules. It lists the whole table, which is slow when that is
-// large. An audit that took 50 ms delays the next one by 100 × 50 ms, so audits take at most about 1% of the time.
-const auditSpacingFactor = 100
 // The delay between flushing an unused chain and deleting it, the same as in kube-proxy.
 const removalDelayMs = 1000
 
 /** Creates the backend. Its first `apply` lists the table in the kernel. */
 export function createNftBackend(options: NftBackendOptions): RuleBackend {
-  const { family, nft, clock, canDeleteChainsImmediately, layout = 'kube-proxy' } = options
+  const { family, nft, canDeleteChainsImmediately, layout = 'kube-proxy' } = options
   const builder = createNftTableBuilder()
   const state: NftBackendState = {
     hasFailed: false,
+    awaitsRepair: false,
     flushedAtMs: new Map(),
-    nextAuditMs: 0,
     lastDifferences: new Set(),
     ignoredDifferences: new Set(),
   }
@@ -90,6 +93,45 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
     onFirstListing = undefined
     return listing === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(listing), wanted)
   }
+  const install: RuleBackend['apply'] = async (built, generatorOptions, isFullSync, isRoutine) => {
+    // `built` is the generated ruleset in iptables form. The builder derives the nftables table from it.
+    const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
+    const before = state.installed
+    const pendingListing = prefetchedListing
+    prefetchedListing = undefined
+    let counterRemoval = ''
+    // The kernel's state is unknown until the load succeeds.
+    state.installed = undefined
+    try {
+      // Stays `undefined` if the whole table must be replaced: after a failed sync, or if the listing cannot be
+      // diffed.
+      let changes: NftChanges | undefined
+      if (!isFullSync && before !== undefined) changes = changesBetween(before, wanted)
+      else if (!state.hasFailed) {
+        const listing = await (pendingListing ?? nft.listTable(family)).catch(keepIfAbandoned)
+        if (!(listing instanceof AbandonedReadError)) {
+          counterRemoval = printCounterRemoval(listing ?? '', family)
+          changes = diffAgainstListing(listing, wanted)
+        } else if (isRoutine && before !== undefined) changes = changesBetween(before, wanted)
+      }
+      // The flushed chains disappear with a table that is replaced.
+      if (changes === undefined) state.flushedAtMs.clear()
+      await loadSteps(planLoad(changes, wanted, options), nft, builder)
+      if (!canDeleteChainsImmediately) await deleteFlushedChains(changes?.removedChains ?? [], wanted, state, options)
+    } catch (error) {
+      state.hasFailed = true
+      throw error
+    }
+    state.hasFailed = false
+    state.installed = wanted
+    if (isFullSync) state.awaitsRepair = false
+    // Ignore a failure: a leftover counter is harmless, and the next full sync tries again.
+    if (counterRemoval !== '') await nft.load(counterRemoval).catch(() => {})
+    return undefined
+  }
+  // Syncs and audits share a queue, so that each listing belongs to a known table.
+  const { enqueue } = createCommandQueue()
+  const audit = createAudit(state, options)
   return {
     prefetchInstalledRules(isFullSync) {
       const needsListing = isFullSync || state.installed === undefined
@@ -97,48 +139,32 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
       prefetchedListing?.catch(() => {})
     },
-    async apply(built, generatorOptions, isFullSync) {
-      // `built` is the generated ruleset in iptables form. The builder derives the nftables table from it.
-      const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
-      const before = isFullSync ? undefined : state.installed
-      const pendingListing = prefetchedListing
-      prefetchedListing = undefined
-      let counterRemoval = ''
-      // The kernel's state is unknown until the load succeeds.
-      state.installed = undefined
-      try {
-        // Stays `undefined` if the whole table must be replaced: after a failed sync, or if the listing cannot be
-        // diffed.
-        let changes: NftChanges | undefined
-        if (before !== undefined) changes = changesBetween(before, wanted)
-        else if (!state.hasFailed) {
-          const listing = await (pendingListing ?? nft.listTable(family))
-          counterRemoval = printCounterRemoval(listing ?? '', family)
-          changes = diffAgainstListing(listing, wanted)
-        }
-        await loadSteps(planLoad(changes, wanted, options), nft, builder)
-        if (!canDeleteChainsImmediately) await deleteFlushedChains(changes?.removedChains ?? [], wanted, state, options)
-      } catch (error) {
-        state.hasFailed = true
-        throw error
-      }
-      state.hasFailed = false
-      state.installed = wanted
-      // Ignore a failure: a leftover counter is harmless, and the next full sync tries again.
-      if (counterRemoval !== '') await nft.load(counterRemoval).catch(() => {})
-      return undefined
-    },
-    async audit() {
-      const audited = state.installed
-      const startMs = clock.nowMs()
-      if (audited === undefined || startMs < state.nextAuditMs) return undefined
-      const listing = await nft.listTable(family)
-      state.nextAuditMs = startMs + (clock.nowMs() - startMs) * auditSpacingFactor
-      // A sync ran in the meantime, so the listing may be from before or after it.
-      if (state.installed !== audited) return undefined
-      const listed = listing === undefined ? undefined : withoutFlushedChains(listing, state)
-      return triageDifferences(auditNftListing(listed, audited), state)
-    },
+    apply: (...args) => enqueue(() => install(...args)),
+    audit: () => enqueue(audit),
+  }
+}
+
+/** Returns a function that compares the kernel's table with the installed one. No sync may run meanwhile. */
+function createAudit(
+  state: NftBackendState,
+  { family, nft, clock, monitor = noCommitMonitor }: NftBackendOptions,
+): () => Promise<string | undefined> {
+  const schedule = createReadSchedule(clock, monitor)
+  let verifiedEpoch: number | undefined
+  return async () => {
+    const { installed, awaitsRepair } = state
+    const epoch = monitor.epoch()
+    const isVerified = epoch !== undefined && epoch === verifiedEpoch
+    if (installed === undefined || awaitsRepair || isVerified || !schedule.isDue()) return undefined
+    const startMs = clock.nowMs()
+    const listing = await nft.listTable(family).catch(keepIfAbandoned)
+    schedule.record(startMs, listing instanceof AbandonedReadError)
+    if (listing instanceof AbandonedReadError) return undefined
+    const listed = listing === undefined ? undefined : withoutFlushedChains(listing, state)
+    const difference = triageDifferences(auditNftListing(listed, installed), state)
+    if (difference === undefined) verifiedEpoch = epoch
+    else state.awaitsRepair = true
+    return difference
   }
 }
 

@@ -4,11 +4,12 @@
 import type { CommandResult, Log } from '@kubewire/daemon-kit'
 import { nftTableName } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
+import { type CommitMonitor, noCommitMonitor } from './commit-monitor.ts'
 import { createFallbackRunner, fallbackProgram, NftError } from './nft-runner.ts'
 import { canLoadInSession, startNftSession } from './nft-session.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
-/** The nft commands that the proxy uses. */
+/** The nft commands that the proxy uses. `hasTable` and `listTable` may throw `AbandonedReadError`. */
 export interface Nft {
   /**
    * Loads `text` as one transaction once `previousLoad` has resolved. The nft process starts immediately, but its input
@@ -34,7 +35,13 @@ export interface Nft {
  * Creates a wrapper that runs one command at a time. With `usesSession`, small transactions that change only sets and
  * maps go to a "session", a long-lived `nft --interactive` process.
  */
-export function createNft(log?: Log, { usesSession = false }: { readonly usesSession?: boolean } = {}): Nft {
+export function createNft(
+  log?: Log,
+  {
+    usesSession = false,
+    monitor = noCommitMonitor,
+  }: { readonly usesSession?: boolean; readonly monitor?: CommitMonitor } = {},
+): Nft {
   let loadInSession = usesSession ? startNftSession('nft') : undefined
   // If `nft` crashes, the runner switches to a newer nft, and the session must switch too.
   const runNft = createFallbackRunner((crashMessage) => {
@@ -52,17 +59,24 @@ export function createNft(log?: Log, { usesSession = false }: { readonly usesSes
     if (exitCode !== 0) throw exitError('nft -f', exitCode, stderr, 2000)
   }
   // Resolves when all queued commands have finished, and never rejects. Every command waits for it, and then becomes
-  // part of it. `runQueued` waits before it starts nft, whereas `load` only holds back the input.
+  // part of it. `enqueue` waits before it starts nft, whereas `load` only holds back the input.
   let queueTail: Promise<unknown> = Promise.resolve()
-  const runQueued = (args: readonly string[], input = ''): Promise<CommandResult> => {
-    const next = queueTail.then(() => runNft(args, { input }))
+  const enqueue = (start: () => Promise<CommandResult>): Promise<CommandResult> => {
+    const next = queueTail.then(start)
     queueTail = next.catch(() => undefined)
     return next
   }
+  const runQueued = (args: readonly string[], input = ''): Promise<CommandResult> =>
+    enqueue(() => runNft(args, { input }))
+  const runListing = (args: readonly string[]): Promise<CommandResult> =>
+    enqueue(() => monitor.read(`nft ${args.join(' ')}`, (signal) => runNft(args, { signal })))
   const tableArgs = (family: IpFamily): readonly string[] => ['table', family === 4 ? 'ip' : 'ip6', nftTableName]
   return {
     load(text, previousLoad) {
-      const next = loadAfter(text, Promise.all([queueTail, previousLoad]))
+      const next = monitor.write(
+        () => loadAfter(text, Promise.all([queueTail, previousLoad])),
+        () => 1,
+      )
       // Wait for both, because `previousLoad` may reject while an earlier command is still running.
       queueTail = Promise.allSettled([queueTail, next]).then(() => undefined)
       return next
@@ -70,15 +84,18 @@ export function createNft(log?: Log, { usesSession = false }: { readonly usesSes
     async hasTable(family) {
       // `-t` omits the elements of sets. A temporary failure is rethrown, and any other, such as a missing nft, gives
       // `undefined`.
-      const result = await runQueued(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive)
+      const result = await runListing(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive)
       return result?.exitCode === 0
     },
     async deleteTable(family) {
-      const { exitCode, stderr } = await runQueued(['delete', ...tableArgs(family)])
+      const { exitCode, stderr } = await monitor.write(
+        () => runQueued(['delete', ...tableArgs(family)]),
+        (result) => (result.exitCode === 0 ? 1 : 0),
+      )
       if (exitCode !== 0 && !isTableMissing(stderr)) throw exitError('nft delete table', exitCode, stderr)
     },
     async listTable(family) {
-      const { exitCode, stdout, stderr } = await runQueued(['-s', '-y', 'list', ...tableArgs(family)])
+      const { exitCode, stdout, stderr } = await runListing(['-s', '-y', 'list', ...tableArgs(family)])
       if (exitCode === 0) return stdout
       if (isTableMissing(stderr)) return undefined
       throw exitError('nft list table', exitCode, stderr)

@@ -14,6 +14,7 @@ import {
 } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { messageOf } from '@kubewire/kube-model/internal'
+import { type CommitMonitor, createCommitMonitor } from './commit-monitor.ts'
 import { createIptables, type Iptables } from './iptables.ts'
 import { isLockError } from './iptables-errors.ts'
 import { detectKubeletVariant } from './iptables-variant.ts'
@@ -28,6 +29,7 @@ export type UsableFamily =
       readonly kind: 'iptables'
       readonly family: IpFamily
       readonly iptables: Iptables
+      readonly monitor: CommitMonitor
       readonly variant: 'nft' | 'legacy'
       /** Whether one iptables-restore process can be reused for several transactions. */
       readonly reusesRestoreProcess: boolean
@@ -36,6 +38,7 @@ export type UsableFamily =
       readonly kind: 'nftables'
       readonly family: IpFamily
       readonly nft: Nft
+      readonly monitor: CommitMonitor
       /** Whether this nft version accepts rules inside `add chain { … }`. */
       readonly supportsInlineRules: boolean
       /** Whether the kernel can delete a chain in the transaction that removes its last reference. */
@@ -108,8 +111,9 @@ async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]
   const reasons: string[] = []
   const families = await detectKernelFamilies()
   const kubeletVariant = await detectKubeletVariant(families)
+  const monitor = createCommitMonitor(log)
   for (const family of families) {
-    const iptables = createIptables(family, kubeletVariant)
+    const iptables = createIptables(family, kubeletVariant, monitor)
     try {
       const { version, variant } = await iptables.version()
       // This throws if iptables is too old.
@@ -129,7 +133,7 @@ async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]
         backend: variant,
         kubeletHint: kubeletVariant ?? 'none',
       })
-      usable.push({ kind: 'iptables', family, iptables, variant, reusesRestoreProcess })
+      usable.push({ kind: 'iptables', family, iptables, monitor, variant, reusesRestoreProcess })
     } catch (error) {
       // A temporary failure does not show that the family is unsupported, so it is rethrown.
       throwIfInconclusive(error)
@@ -143,8 +147,9 @@ async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]
 }
 
 async function detectNftablesFamilies(log: Log, layout: NftLayout): Promise<readonly UsableFamily[]> {
+  const monitor = createCommitMonitor(log)
   // The `flat` layout keeps endpoints in sets and maps, so its small updates can go to a long-lived nft process.
-  const nft = createNft(log, { usesSession: layout === 'flat' })
+  const nft = createNft(log, { usesSession: layout === 'flat', monitor })
   const nftVersion = (await nft.version()).join('.')
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
   // This throws if nft is too old, or if the kernel is and its check is not skipped.
@@ -158,7 +163,14 @@ async function detectNftablesFamilies(log: Log, layout: NftLayout): Promise<read
   // The result depends only on the nft program, so probing with IPv4 is enough.
   const supportsInlineRules = await nft.supportsInlineRules(4)
   const families = await detectKernelFamilies()
-  return families.map((family) => ({ kind: 'nftables', family, nft, supportsInlineRules, canDeleteChainsImmediately }))
+  return families.map((family) => ({
+    kind: 'nftables',
+    family,
+    nft,
+    monitor,
+    supportsInlineRules,
+    canDeleteChainsImmediately,
+  }))
 }
 
 async function detectKernelFamilies(): Promise<readonly IpFamily[]> {

@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { isResourceExhaustion } from '@kubewire/daemon-kit/internal'
 import { unprintedTables } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
+import { AbandonedReadError } from './commit-monitor.ts'
 import type { Iptables, IptablesVariant } from './iptables.ts'
 import { IptablesError } from './iptables-errors.ts'
 
@@ -12,7 +13,7 @@ import { IptablesError } from './iptables-errors.ts'
 export type TableReadResult =
   | { readonly kind: 'read'; readonly listing: string }
   | { readonly kind: 'absent' }
-  | { readonly kind: 'unreadable'; readonly reason: string }
+  | { readonly kind: 'unreadable'; readonly reason: string; readonly isAbandoned?: true }
 
 /**
  * Reads a table with iptables-save, and never rejects. iptables-legacy creates a missing table as a side effect. To
@@ -24,6 +25,7 @@ export async function readTable(iptables: Pick<Iptables, 'save'>, table: string)
     if (!unprintedTables(listing).includes(table)) return { kind: 'read', listing }
     return { kind: 'unreadable', reason: 'it contains native nft rules, which iptables-save cannot print' }
   } catch (error) {
+    if (error instanceof AbandonedReadError) return { kind: 'unreadable', reason: error.message, isAbandoned: true }
     // The table counts as absent if iptables is not installed, or if the kernel lacks the variant, IP family or table.
     const isAbsent = error instanceof IptablesError && ['IPT_MISSING', 'IPT_UNSUPPORTED'].includes(error.code)
     if (isAbsent) return { kind: 'absent' }

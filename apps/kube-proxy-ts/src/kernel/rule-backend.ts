@@ -18,9 +18,17 @@ export interface RuleBackend {
    * are written. In a full sync, and after a failed call, the remembered state is not trusted: the
    * kernel's rules are read back, or everything is rewritten.
    *
+   * `isRoutine` marks a full sync that no failure or damage has caused. If its read is abandoned, it continues from the
+   * remembered state.
+   *
    * Resolves to the rule counts for iptables, and to `undefined` for nftables.
    */
-  apply(built: BuiltRuleset, options: ProxyOptions, isFullSync: boolean): Promise<WrittenRuleCounts | undefined>
+  apply(
+    built: BuiltRuleset,
+    options: ProxyOptions,
+    isFullSync: boolean,
+    isRoutine?: boolean,
+  ): Promise<WrittenRuleCounts | undefined>
   /**
    * Checks whether another program has changed the installed rules. Resolves to a description of a difference, or to
    * `undefined` if none was found. A call may skip the check, or check only a few chains. The next call then continues

@@ -3,10 +3,11 @@
 // nothing.
 
 import { CommandError } from '@kubewire/daemon-kit'
+import { AbandonedReadError } from './commit-monitor.ts'
 import { isLockError } from './iptables-errors.ts'
 
 /**
- * Rethrows an inconclusive error: the xtables lock was held, the program got SIGKILL, or it failed to run for a
+ * Rethrows an inconclusive error: the xtables lock was held, the program was killed, or it failed to run for a
  * temporary reason. Returns `undefined` for any other error.
  */
 export function throwIfInconclusive(error: unknown): undefined {
@@ -14,6 +15,6 @@ export function throwIfInconclusive(error: unknown): undefined {
   // program.
   const cause = error instanceof Error ? error.cause : undefined
   const failedTemporarily = cause instanceof CommandError && cause.isRetryable
-  if (isLockError(error) || cause === 'SIGKILL' || failedTemporarily) throw error
+  if (isLockError(error) || cause === 'SIGKILL' || failedTemporarily || error instanceof AbandonedReadError) throw error
   return undefined
 }

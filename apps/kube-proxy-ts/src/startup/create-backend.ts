@@ -7,6 +7,7 @@ import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { parseCidrSloppy, type ServiceCidr } from '@kubewire/kube-model'
 import { cleanUpOtherModes, listsObsoleteChains } from '../kernel/cleanup.ts'
 import type { CleanupFailure } from '../kernel/cleanup-table.ts'
+import { noCommitMonitor } from '../kernel/commit-monitor.ts'
 import { createIptablesBackend } from '../kernel/iptables-backend.ts'
 import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
@@ -36,8 +37,12 @@ export function createBackend(
 ): { readonly backend: RuleBackend; readonly leftoverRemoval: LeftoverRemoval } {
   const { removeOldRules, onFirstListing } = createOldRuleRemover(context, usableFamily, dependencies)
   const leftoverRemoval = createLeftoverRemoval(removeOldRules, context)
-  const backend = createModeBackend(context, usableFamily, dependencies, onFirstListing)
-  return { backend: withLeftoverRemoval(backend, leftoverRemoval), leftoverRemoval }
+  const { monitor = noCommitMonitor } = usableFamily
+  const backend = withLeftoverRemoval(
+    createModeBackend(context, usableFamily, dependencies, onFirstListing),
+    leftoverRemoval,
+  )
+  return { backend: { ...backend, apply: (...args) => monitor.sync(() => backend.apply(...args)) }, leftoverRemoval }
 }
 
 interface OldRuleRemover {
@@ -62,8 +67,9 @@ function createOldRuleRemover(
       (listing) => oldRuleListings.push(listing),
       mayHaveObsoleteChains,
     )
-    if (oldRuleListings.some(hasServiceRules)) {
-      if (failures.length === 0)
+    const hadServices = oldRuleListings.some(hasServiceRules)
+    if (hadServices || oldRuleListings.includes('')) {
+      if (hadServices && failures.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', {
           family: familyName(usableFamily.family),
         })
@@ -93,9 +99,16 @@ function createModeBackend(
   { serviceCidrInformer, onNatReadable }: BackendDependencies,
   onFirstListing: (listing: string) => void,
 ): RuleBackend {
-  const { family } = usableFamily
+  const { family, monitor } = usableFamily
   if (usableFamily.kind === 'iptables')
-    return createIptablesBackend({ ...usableFamily, log: options.log, clock, onFirstListing, onNatReadable })
+    return createIptablesBackend({
+      ...usableFamily,
+      monitor: usableFamily.variant === 'nft' ? monitor : noCommitMonitor,
+      log: options.log,
+      clock,
+      onFirstListing,
+      onNatReadable,
+    })
   const cidrs = () =>
     [...(serviceCidrInformer?.store ?? [])]
       .flatMap((object) => object.spec?.cidrs ?? [])
@@ -105,6 +118,7 @@ function createModeBackend(
   return createNftBackend({
     family,
     nft,
+    monitor,
     supportsInlineRules,
     canDeleteChainsImmediately,
     serviceCidrs: cidrs,

@@ -77,10 +77,10 @@ export function startFamily(context: ProxyContext, usableFamily: UsableFamily, i
     serviceCidrInformer: inputs.serviceCidrs,
     flowTracker,
     onStaleFlows: () => proxier.flowCleaner.markDirty(),
-    // While iptables-save cannot print the nat table, stale chains stay in it. Once it can, force a full sync, which
+    // While iptables-save cannot print the nat table, stale chains stay in it. Once it can, run a full sync, which
     // reads the table back from the kernel and deletes them.
     onNatReadable: () => {
-      proxier.forceFullSync()
+      proxier.scheduleFullSync()
       runner.request()
     },
   })

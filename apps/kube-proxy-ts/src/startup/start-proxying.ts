@@ -4,6 +4,7 @@
 import { zoneOf } from '../cluster/node.ts'
 import type { WatchedObjects } from '../cluster/watch-objects.ts'
 import { cleanUpNftables } from '../kernel/cleanup.ts'
+import type { CommitMonitor } from '../kernel/commit-monitor.ts'
 import { cleanUpIpvs } from '../kernel/ipvs-cleanup.ts'
 import { createNfacct } from '../kernel/nfacct.ts'
 import type { UsableFamily } from '../kernel/platform.ts'
@@ -65,7 +66,7 @@ export async function startProxying(
       endpointSlices: slices.store.size,
     })
   })
-  scheduleNodeCleanup(context, runningFamilies)
+  scheduleNodeCleanup(context, runningFamilies, families[0]?.monitor)
   await Promise.all(runningFamilies.map(({ syncNow }) => syncNow()))
   // Resync when another program changes the rules, or the node's addresses change.
   watchKernel(context, families, runningFamilies)
@@ -79,11 +80,15 @@ export async function startProxying(
  * Removes the leftovers (the state of an earlier proxy in another mode) that no running IP family removes itself. It
  * waits until each family has removed its own, because the iptables rules of IPVS mode reference that mode's ipsets.
  */
-function scheduleNodeCleanup(context: ProxyContext, runningFamilies: readonly RunningFamily[]): void {
+function scheduleNodeCleanup(
+  context: ProxyContext,
+  runningFamilies: readonly RunningFamily[],
+  monitor: CommitMonitor | undefined,
+): void {
   const servesIpv6 = runningFamilies.some(({ family }) => family === 6)
   const removal = createLeftoverRemoval(async () => {
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
-    const nftablesFailures = servesIpv6 ? [] : await cleanUpNftables(6)
+    const nftablesFailures = servesIpv6 ? [] : await cleanUpNftables(6, undefined, monitor)
     return [...nftablesFailures, ...(await cleanUpIpvs(context.options.configuration))]
   }, context)
   void Promise.all(runningFamilies.map(({ oldRulesInactive }) => oldRulesInactive)).then(removal.start)

@@ -62,6 +62,8 @@ export interface FamilyProxier {
   hasServices(): boolean
   /** Makes the next sync a full one, which reads the rules back from the kernel and regenerates every chain. */
   forceFullSync(): void
+  /** Like `forceFullSync`, but for rules that are not known to be damaged. */
+  scheduleFullSync(): void
   /** Updates the kernel's rules to match the cluster. Never rejects, and resolves to false on failure. */
   sync(): Promise<boolean>
   /** The background loop that deletes stale conntrack entries. A sync triggers it, but does not wait for it. */
@@ -84,6 +86,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const builder = createRulesetBuilder()
   // False before the first sync, after a failed one and after `forceFullSync`.
   let allowsPartialSync = false
+  let isFullSyncScheduled = false
   let lastFullSyncMs = 0
   // Resolves when the current or last `backend.apply` has ended. The conntrack cleanup waits for it, so that it judges
   // flows by the rules that are in the kernel.
@@ -144,11 +147,16 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
     forceFullSync() {
       allowsPartialSync = false
     },
+    scheduleFullSync() {
+      isFullSyncScheduled = true
+    },
     async sync() {
       const startMs = clock.nowMs()
       // Clusters with very many endpoints skip the periodic full sync.
       const isFullSyncDue = startMs - lastFullSyncMs >= fullSyncPeriodMs && !installed?.isLargeCluster
-      const isFullSync = !allowsPartialSync || isFullSyncDue
+      const isRoutine = allowsPartialSync
+      const isFullSync = !isRoutine || isFullSyncDue || isFullSyncScheduled
+      isFullSyncScheduled = false
       const changed = takeChanges()
       try {
         const generatorOptions = options.getGeneratorOptions()
@@ -158,7 +166,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         const built = builder.build(options.snapshot(), generatorOptions, buildScope)
         // Set this before awaiting, so that a `forceFullSync` during the apply is not overwritten.
         allowsPartialSync = true
-        const applying = options.backend.apply(built, generatorOptions, isFullSync)
+        const applying = options.backend.apply(built, generatorOptions, isFullSync, isRoutine)
         // A failure is ignored in this branch, because the `await` below handles it.
         applySettled = applying.then(
           () => trackStaleFlows(built, generatorOptions, isFullSync),

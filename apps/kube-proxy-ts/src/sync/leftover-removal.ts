@@ -10,14 +10,18 @@ import type { ProxyContext } from '../proxy-context.ts'
 export interface LeftoverRemoval {
   /** Starts the removal, and resolves when the first attempt has ended. Later calls return the same promise. */
   start(): Promise<void>
-  /** Resolves after the last attempt, when no old rule that the proxy may read can match a packet. */
+  /** Resolves when no old rule that the proxy may read can match a packet. */
   readonly oldRulesInactive: Promise<void>
 }
 
 const activeMessage = 'Failed to remove the leftovers of another proxy mode; retrying'
 const unreferencedMessage =
   'Removed the jumps of another proxy mode, but not its unused KUBE- chains; the next start tries again'
+const abandonedMessage = 'Removed the jumps of another proxy mode, but not its unused KUBE- chains; retrying'
 const deniedMessage = 'Not permitted to look for the leftovers of another proxy mode; the next start tries again'
+
+/** Unused chains do no harm, whereas each abandoned read takes seconds of CPU time. */
+const periodsAfterAbandonedRead = 4
 
 /**
  * Retries `remove`, which resolves to what it could not remove. A failure is logged only if it differs from the
@@ -36,15 +40,17 @@ export function createLeftoverRemoval(
   const attempt = async (): Promise<void> => {
     if (shutdown.signal.aborted) return
     const failures = await remove().catch(toCleanupFailures)
-    const isLastAttempt = failures.every(({ isUnreferenced, isDenied }) => isUnreferenced || isDenied)
-    if (isLastAttempt) onOldRulesInactive()
+    const areInactive = failures.every(({ isUnreferenced, isDenied }) => isUnreferenced || isDenied)
+    const isLastAttempt = areInactive && !failures.some(({ isAbandoned }) => isAbandoned)
+    if (areInactive) onOldRulesInactive()
     if (failures.length === 0) return
     const err = [...new Set(failures.map(({ reason }) => reason))].join('; ')
     metrics.leftoverRemovalFailures.inc()
     if (isLastAttempt) return log.warn(mayLeaveActiveRules(failures) ? deniedMessage : unreferencedMessage, { err })
-    if (err !== loggedError) log.warn(activeMessage, { err })
+    if (err !== loggedError) log.warn(areInactive ? abandonedMessage : activeMessage, { err })
     loggedError = err
-    void clock.sleep(configuration.syncPeriodMs, shutdown.signal).then(attempt)
+    const periods = areInactive ? periodsAfterAbandonedRead : 1
+    void clock.sleep(periods * configuration.syncPeriodMs, shutdown.signal).then(attempt)
   }
   return { oldRulesInactive, start: () => (firstAttempt ??= attempt()) }
 }
@@ -56,8 +62,8 @@ export function createLeftoverRemoval(
 export function withLeftoverRemoval(backend: RuleBackend, removal: LeftoverRemoval): RuleBackend {
   return {
     ...backend,
-    async apply(built, options, isFullSync) {
-      const written = await backend.apply(built, options, isFullSync)
+    async apply(...args) {
+      const written = await backend.apply(...args)
       await removal.start()
       return written
     },

@@ -3,7 +3,7 @@
 // KUBE-SERVICES. It can be large, so editing it is often cheaper than rewriting it.
 
 import type { IpFamily } from '@kubewire/kube-model'
-import { isDispatchChain } from '../proxy/chain-names.ts'
+import { chainNames, isDispatchChain } from '../proxy/chain-names.ts'
 import type { Chain } from '../ruleset/chain.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import { printSaveChain } from '../text/print-restore.ts'
@@ -16,10 +16,13 @@ export function diffChain(before: Chain | undefined, chain: Chain, context: Tabl
   const { draft, table, family } = context
   if (chain.policy !== undefined) {
     // Only built-in chains have a policy. They also contain other programs' rules, so only the jumps are managed.
-    draft.inserts.push(...missingJumps(chain, before, family))
+    draft.inserts.push(...missingRules(chain, before, family))
     draft.deletes.push(...duplicateJumps(chain, before, family))
-  } else if (isKubeletOnlyFirewall(chain)) {
-    if (before === undefined) draft.ensures.push(chain.name)
+  } else if (chain.name === chainNames.firewall && before !== undefined) {
+    // The kubelet also writes to this chain, so it must not be declared, which would flush it.
+    draft.inserts.push(...missingRules(chain, before, family))
+  } else if (chain.name === chainNames.firewall && chain.rules.length === 0) {
+    draft.ensures.push(chain.name)
   } else if (isDispatchChain(table, chain.name)) {
     if (before === undefined) draft.rewrites.push(toChainRewrite(chain))
     else diffDispatchChain(before, chain, context)
@@ -41,15 +44,9 @@ function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Table
   else draft.rewrites.push(toChainRewrite(chain))
 }
 
-// Reports whether the chain is KUBE-FIREWALL with no rules from the proxy. It must exist, but must not be flushed,
-// because the kubelet also writes to it.
-function isKubeletOnlyFirewall(chain: Chain): boolean {
-  return chain.name === 'KUBE-FIREWALL' && chain.rules.length === 0
-}
-
-// Returns the jumps that a built-in chain lacks. Each is inserted at the head of the chain, so they are returned in
+// Returns the rules that a shared chain lacks. Each is inserted at the head of the chain, so they are returned in
 // reverse order.
-function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleInChain[] {
+function missingRules(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleInChain[] {
   const present = new Set(before?.rules.map((rule) => printSaveRule(rule, family)))
   return chain.rules
     .toReversed()
