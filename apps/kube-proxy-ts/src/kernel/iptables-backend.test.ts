@@ -3,6 +3,7 @@ import { buildRuleset, printSaveRule, proxyOptions } from '@kubewire/iptables-ge
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, vi } from 'vitest'
+import { AbandonedReadError } from './commit-monitor.ts'
 import { unprintableChain } from './iptables.ts'
 import { createIptablesBackend } from './iptables-backend.ts'
 
@@ -32,7 +33,7 @@ function start(more = {}) {
     ...more,
   })
   /** Runs a sync, and resolves to the input that iptables-restore received. */
-  const sync = async (endpoints, isFull = false) => {
+  const sync = async (endpoints, isFull = false, isRoutine = false) => {
     const addresses = Array.from({ length: endpoints }, (_, at) => `10.244.${1 + (at >> 8)}.${at & 255}`)
     const objects = [service('shop/tea', { clusterIP: '10.96.4.4' }), endpointSlice('shop/tea', addresses)]
     written = ''
@@ -41,6 +42,7 @@ function start(more = {}) {
       buildRuleset(snapshotOf(objects), proxyOptions({ family: 4, nodeName: 'edge' })),
       undefined,
       isFull,
+      isRoutine,
     )
     return written
   }
@@ -70,6 +72,21 @@ it('writes no later step after one has failed', async () => {
   iptables.restore.mockRejectedValueOnce(new Error('line 3 failed'))
   await expect(sync(800)).rejects.toThrow('line 3')
   expect(iptables.restore).toHaveBeenCalledOnce()
+})
+
+it('writes only the difference if the read of a routine full sync is abandoned, and everything after damage', async () => {
+  const { iptables, sync } = start()
+  await sync(1)
+  iptables.save.mockRejectedValue(new AbandonedReadError())
+  expect(await sync(1, true, true)).toBe('')
+  expect(await sync(1, true)).toContain('10.244.1.0')
+})
+
+it('adds its rule to an existing KUBE-FIREWALL without flushing it, if the table cannot be read', async () => {
+  const { iptables, sync } = start()
+  iptables.save.mockRejectedValue(new Error('Parsing nftables rule failed'))
+  iptables.listChain.mockResolvedValue('-N KUBE-FIREWALL\n-A KUBE-FIREWALL -m mark --mark 0x8000/0x8000 -j DROP\n')
+  expect((await sync(1)).match(/^(?::|-. )KUBE-FIREWALL/gm)).toEqual(['-I KUBE-FIREWALL'])
 })
 
 const failures = [
@@ -122,7 +139,11 @@ it.each([
 /** Starts a backend on a kernel that has the rules of the last finished restore, and lists them through `edit`. */
 async function startAudited(variant, services = 1) {
   const node = { nowMs: 0, largeReadMs: 0, edit: (text) => text, onRead() {} }
-  const { iptables, backend } = start({ variant, clock: { nowMs: () => node.nowMs } })
+  const { iptables, backend } = start({
+    variant,
+    monitor: { epoch: () => node.epoch },
+    clock: { nowMs: () => node.nowMs },
+  })
   let inKernel = { tables: { filter: new Map(), nat: new Map() } }
   const print = ({ name, rules }) =>
     [`:${name} - [0:0]\n`, ...rules.map((rule) => `-A ${name} ${printSaveRule(rule, 4)}\n`)].join('')
@@ -223,4 +244,25 @@ it("accepts a native nft rule beside the jumps of a built-in chain, but not in t
   expect(await node.audit()).toContain('a rule is missing')
   node.edit = (text) => (text.startsWith(':KUBE-SERVICES') ? unprintableChain : text)
   expect(await node.audit()).toContain('KUBE-SERVICES: unexpected')
+})
+
+it('lists no chain after a clean round, until another program commits', async () => {
+  const node = Object.assign(await startAudited('nft', 20), { epoch: 1 })
+  await node.audit()
+  await node.audit()
+  node.iptables.listChain.mockClear()
+  expect(await node.periodsToFind()).toBeUndefined()
+  expect(node.iptables.listChain).not.toHaveBeenCalled()
+  Object.assign(node, { epoch: 2, edit: (text) => text.replace(/^-A KUBE-SEP-.*shop\/s0\b.*\n/m, '') })
+  expect(await node.periodsToFind()).toBe(2)
+})
+
+it('takes a chain whose read was abandoned for neither missing nor intact', async () => {
+  const node = Object.assign(await startAudited('nft'), { epoch: 1, edit: withoutClusterIp })
+  node.onRead = () => {
+    throw new AbandonedReadError()
+  }
+  expect(await node.audit()).toBeUndefined()
+  node.onRead = () => {}
+  expect(await node.audit()).toContain('nat KUBE-SERVICES')
 })

@@ -2,7 +2,8 @@ import { fakeClock } from '@kubewire/daemon-kit'
 import { buildNftTable, createRulesetBuilder, listNftTable, proxyOptions } from '@kubewire/iptables-gen'
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { AbandonedReadError } from './commit-monitor.ts'
 import { createNftBackend } from './nft-backend.ts'
 import type { RuleBackend } from './rule-backend.ts'
 
@@ -16,6 +17,7 @@ class NotedNft {
   listing: string | undefined
   refuses = false
   isMute = false
+  epoch: number | undefined
   async load(text: string, after?: Promise<void>): Promise<void> {
     await after
     if (this.refuses) throw new Error('refused')
@@ -41,7 +43,12 @@ describe('the nftables backend', () => {
     clock = fakeClock()
     const common = { family: 4, nft, clock, supportsInlineRules: true, serviceCidrs: () => [] } as const
     cleanupFailures = 0
-    backend = createNftBackend({ ...common, canDeleteChainsImmediately, onCleanupFailure: () => cleanupFailures++ })
+    backend = createNftBackend({
+      ...common,
+      monitor: { epoch: () => nft.epoch },
+      canDeleteChainsImmediately,
+      onCleanupFailure: () => cleanupFailures++,
+    })
     const builder = createRulesetBuilder()
     apply = (isFull, ...objects) => backend.apply(builder.build(snapshotOf(objects), options), options, isFull)
   }
@@ -129,6 +136,43 @@ describe('the nftables backend', () => {
     expect(nft.take()).not.toContain('delete chain')
   })
 
+  it('keeps the table if the listing of a routine full sync is abandoned, and replaces it after damage', async () => {
+    await apply(true, web, slice('10.244.1.5'))
+    nft.take()
+    vi.spyOn(nft, 'listTable').mockRejectedValue(new AbandonedReadError())
+    expect(await backend.audit()).toBeUndefined()
+    await backend.apply(
+      createRulesetBuilder().build(snapshotOf([web, slice('10.244.1.6')]), options),
+      options,
+      true,
+      true,
+    )
+    expect(nft.take()).toMatch(/^flush chain .*\nadd chain .*10\.244\.1\.6.*\n$/)
+    await apply(true, web)
+    expect(nft.take()).toContain('delete table')
+  })
+
+  it('finds a difference although one sync is running and another starts during the audit', async () => {
+    await apply(true, web)
+    const [, difference] = await Promise.all([
+      apply(false, web, slice('10.244.1.5')),
+      backend.audit(),
+      apply(false, web),
+    ])
+    expect(difference).toBe('the table is missing')
+  })
+
+  it('postpones the audit by two minutes after a listing that took one', async () => {
+    await apply(true, web)
+    vi.spyOn(nft, 'listTable').mockImplementationOnce(() => clock.advance(60_000))
+    await backend.audit()
+    await apply(true, web)
+    await clock.advance(119_000)
+    expect(await backend.audit()).toBeUndefined()
+    await clock.advance(1000)
+    expect(await backend.audit()).toBe('the table is missing')
+  })
+
   it('reports a missing table in every audit', async () => {
     for (let i = 0; i < 3; i++) {
       await apply(true, web)
@@ -155,8 +199,12 @@ describe('the nftables backend', () => {
     const repair = () => apply(true, web, slice('10.244.1.5'))
     await repair()
     nft.listing = listing()
+    nft.epoch = 1
     expect(await backend.audit?.()).toBeUndefined()
     nft.listing = listing('masquerading')
+    // The table is not listed again in the same epoch.
+    expect(await backend.audit?.()).toBeUndefined()
+    nft.epoch = undefined
     expect(await backend.audit?.()).toBe(chain('masquerading'))
     await repair()
     await expect(backend.audit?.()).rejects.toThrow('ignored from now on')

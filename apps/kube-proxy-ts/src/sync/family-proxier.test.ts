@@ -91,3 +91,20 @@ it('updates the health checks only after the kernel has accepted the rules', asy
     for (const told of [setServices, setCounts, onSuccess]) expect(told).toHaveBeenCalledTimes(calls)
   }
 })
+
+it.each([
+  ['scheduleFullSync', true],
+  ['forceFullSync', false],
+])('runs one full sync after %s, which is routine: %s', async (method, isRoutine) => {
+  const apply = vi.fn(async () => undefined)
+  const proxier = proxierWith(async () => [], apply)
+  await proxier.sync()
+  proxier[method]()
+  await proxier.sync()
+  await proxier.sync()
+  expect(apply.mock.calls.map((args) => args.slice(2).join())).toEqual([
+    'true,false',
+    `true,${isRoutine}`,
+    'false,true',
+  ])
+})
