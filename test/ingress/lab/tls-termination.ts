@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Duplex } from 'node:stream'
 import { connect, createServer } from 'node:tls'
 import { waitForOldWorkers } from '../../harness/nginx-workers.ts'
 import { runProgram, startProgram } from '../../harness/process.ts'
@@ -60,6 +62,18 @@ function openTls(port: number, servername: string, { proxyFor = '', ...options }
   const socket = open(port)
   if (proxyFor) socket.write(`PROXY TCP4 ${proxyFor} 127.0.0.1 4000 443\r\n`)
   return connect({ socket, servername, rejectUnauthorized: false, ...options }).on('error', () => {})
+}
+
+/** Starts a handshake, and holds back all that follows the ClientHello. The returned function finishes it. */
+async function pauseHandshake(port: number, servername: string) {
+  const raw = open(port)
+  const link = new Duplex({ read() {}, write: (data, _encoding, done) => raw.write(data, () => done()) })
+  const socket = connect({ socket: link, servername, rejectUnauthorized: false }).on('error', () => {})
+  await once(raw, 'readable')
+  return () => {
+    raw.on('data', (data) => link.push(data)).on('close', () => link.destroy())
+    return socket.on('close', () => raw.destroy())
+  }
 }
 
 /** The certificate's common name and the backend's response, or `closed`. */
@@ -161,6 +175,15 @@ export const terminationScenarios = {
     assert.equal(await probe(ports[1], 'vault.test'), 'backend vault.test for nobody')
   },
 
+  'a TLS 1.3 client gets no session ticket, which it would have to read before closing': async () => {
+    for (const port of ports) {
+      let tickets = 0
+      const socket = openTls(port, 'db.shop.test').on('session', () => tickets++)
+      assert.deepEqual([await exchange(socket), socket.getProtocol(), tickets], ['victim', 'TLSv1.3', 0])
+      socket.destroy()
+    }
+  },
+
   "the ConfigMap's PROXY protocol, source ranges, TLS versions and ciphers apply": async (lab: Lab) => {
     lab.configure({
       'use-proxy-protocol': 'true',
@@ -191,6 +214,44 @@ export const terminationScenariosWithNjs = {
     lab.configure({ 'worker-shutdown-timeout': '1s' })
     await change(lab)
     assert.equal(responses.filter((response) => response !== 'closed').length, 24)
+  },
+
+  'while a reload waits, a new CA closes no connection, and a new policy allows no plaintext': async (lab: Lab) => {
+    const next = keyPair('next').cert
+    lab.configure({ 'enable-serial-reloads': 'true' })
+    await change(lab)
+    // This session keeps an old worker alive, for which the second reload waits.
+    const session = openTls(ports[0], 'mq.shop.test')
+    await exchange(session)
+    const before = (await progress(lab)).streams.reloads
+    lab.apply(ca(next + backendPair.cert))
+    await until(async () => (await progress(lab)).streams.reloads, before + 1)
+    const targetRefs = [{ group: '', kind: 'Service', name: 'plain' }]
+    const newPolicy = apiObject('BackendTLSPolicy', 'victim', 'plain', { ...policy().spec, targetRefs })
+    try {
+      lab.apply(ca(backendPair.cert + next), newPolicy)
+      for (const port of ports) await until(() => probe(port, 'db.shop.test'), 'closed')
+      await assertOnBothPorts('secure.shop.test', 'ecdsa backend.test for gateway')
+      assert.equal((await progress(lab)).streams.reloads, before + 1)
+    } finally {
+      session.destroy()
+      lab.remove(newPolicy)
+      lab.configure({ 'worker-shutdown-timeout': '1s' })
+    }
+    await change(lab, ca(next))
+    await assertOnBothPorts('secure.shop.test', 'closed')
+    await change(lab, ca(backendPair.cert))
+  },
+
+  'a route that changes during a handshake does not move the session to an unrecorded Service': async (lab: Lab) => {
+    const [first, second] = await Promise.all(times(2, () => pauseHandshake(ports[1], 'db.shop.test')))
+    const other = { name: 'plain', namespace: 'tenant', weight: 1_000_000 }
+    await change(lab, dbRoute(other, { name: 'plain' }))
+    const session = first()
+    assert.equal(await exchange(session), 'victim')
+    session.destroy()
+    await change(lab, dbRoute(other))
+    assert.equal(await exchange(second()), 'closed')
   },
 
   'redis-cli keeps its subscription while certificates are renewed, and nothing reloads': async (lab: Lab) => {

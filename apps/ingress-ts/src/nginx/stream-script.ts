@@ -121,11 +121,29 @@ const clientDraw = (variables) =>
 
 const originOf = (variables, fields) => (fields[3] ? fs.readFileSync(variables.stream_tables + '/' + fields[3], 'utf8') : '');
 
+// On a port with both TLS modes: the row that the first hop has recorded, read when the ClientHello arrives.
+let recordedRow;
+
+// The routes may have changed during the handshake. A session must reach only the route and Service that it is recorded
+// with, or their revocation would not end it.
+function withRecordedOrigin(variables, drawn) {
+  if (!recordedRow || drawn[3] === recordedRow[3]) return drawn;
+  for (let draw = 0; draw < 1e9; ) {
+    const fields = rowOf(variables, '.tls', printDraw(draw));
+    if (fields.length === 0 || fields[3] === recordedRow[3]) return fields;
+    draw = Number(fields[1]) + 1;
+  }
+  return [];
+}
+
 function certificate(session, suffix, column) {
+  const variables = session.variables;
   try {
-    return rowOf(session.variables, suffix, '')[column];
+    if (variables.stream_outer_port && !variables.stream_backend && !recordedRow)
+      recordedRow = rowOf(variables, '.tls', clientDraw(variables));
+    return rowOf(variables, suffix, '')[column];
   } catch (error) {
-    session.error('failed to read the certificates of ' + portOf(session.variables) + ': ' + error.message);
+    session.error('failed to read the certificates of ' + portOf(variables) + ': ' + error.message);
     return '';
   }
 }
@@ -187,7 +205,8 @@ function target(session) {
     // The first hop has noted the session of a later one.
     const isHop = Boolean(variables.stream_backend || variables.stream_outer_port);
     const draw = variables.stream_outer_port ? clientDraw(variables) : randomDraw();
-    const fields = variables.stream_backend ? [] : rowOf(variables, variables.ssl_protocol ? '.tls' : '', draw);
+    const drawn = variables.stream_backend ? [] : rowOf(variables, variables.ssl_protocol ? '.tls' : '', draw);
+    const fields = withRecordedOrigin(variables, drawn);
     const backend = variables.stream_backend || fields[2];
     const pick = (count, row) => count && row(Math.floor(Math.random() * count));
     const endpoint = backend && withTable(directory + backend, pick);

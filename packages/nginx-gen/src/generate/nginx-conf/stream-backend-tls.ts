@@ -12,10 +12,13 @@ import { type ConfigFile, keyPairFileName } from '../../read/model/tls.ts'
 import { backendTableName } from './stream-script.ts'
 import type { StreamMode, StreamServerPart } from './stream-target.ts'
 
-/** Returns the name of the upstream and socket of a target's encrypting hop, if it has a BackendTLSPolicy. */
+/**
+ * Returns the name of the upstream and socket of a target's encrypting hop, if it has a BackendTLSPolicy. The tables
+ * refer to a new name before nginx has loaded it, so the name must not change when the CAs are rotated.
+ */
 export function encryptingHopName({ localPort }: GatewayStream, { backend, tls }: StreamTarget): string | undefined {
   if (backend === undefined || tls === undefined) return undefined
-  const settings = [localPort, backendTableName(backend), tls.hostname, tls.caFile?.name]
+  const settings = [localPort, backendTableName(backend), tls.hostname]
   return `e${hashText(JSON.stringify(settings)).slice(0, 16)}`
 }
 

@@ -32,7 +32,9 @@ export function renderStreamTls(
   filesDir: string,
   { usesNjsScript }: StreamMode,
 ): StreamServerPart {
-  const nodes: ConfigNode[] = []
+  // TLS 1.3 sends tickets even if no session can be resumed. A client that closes without reading them resets the
+  // connection, and loses its last data. In a `server` block, this would hide the `ssl_conf_command` of a snippet.
+  const nodes: ConfigNode[] = [directive('ssl_conf_command', 'NumTickets', 0)]
   const server = [
     directive('ssl_protocols', ...settings['ssl-protocols'].split(/ +/).map(literal)),
     directive('ssl_ciphers', literal(settings['ssl-ciphers'])),
