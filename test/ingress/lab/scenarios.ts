@@ -7,6 +7,7 @@ import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
 import { headerMatchScenarios } from './header-matches.ts'
 import { isolationScenarios } from './isolation.ts'
+import { keyMaterialScenarios } from './key-material.ts'
 import { manyRouteScenarios } from './many-routes.ts'
 import { observeMigration } from './migration/observe.ts'
 import { moveScenarios } from './move-to-gateway.ts'
@@ -45,6 +46,7 @@ export const scenarios = {
   ...moveScenarios,
   ...oldWorkerScenarios,
   ...sessionScenarios,
+  ...keyMaterialScenarios,
   ...tlsNameScenarios,
   ...terminationScenarios,
   ...terminationScenariosWithNjs,

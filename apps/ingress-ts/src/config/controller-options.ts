@@ -20,6 +20,7 @@ import {
   maxmindEditions,
   toControllerOptions,
 } from '@kubewire/nginx-gen'
+import { defaultSecurityLevel, securityLevelIn } from '@kubewire/nginx-gen/internal'
 import { parseNameservers } from '../cluster/resolvers.ts'
 import type { ControllerLabels } from '../metrics/metrics.ts'
 import { createRequestMetrics, type RequestMetrics } from '../metrics/request-metrics.ts'
@@ -62,6 +63,8 @@ export function buildControllerOptions(
       webhookPort: Number(/:(\d+)$/.exec(flags['validating-webhook'])?.[1]) || undefined,
       // The controller acts as nginx's DNS server for user-supplied host names, such as that of an `auth-url`.
       hasResolver: true,
+      securityLevel:
+        securityLevelIn(readTextOrEmpty(process.env['OPENSSL_CONF'] ?? '/etc/ssl/openssl.cnf')) ?? defaultSecurityLevel,
       sessionsDirectory,
     },
     openFiles: parseOpenFilesLimit(readTextOrEmpty('/proc/self/limits')),

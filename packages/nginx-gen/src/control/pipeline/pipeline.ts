@@ -31,6 +31,7 @@ import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { chooseConfigForm } from '../../read/flags/form.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
+import { cipherSettingsOf } from '../../read/translate/certificate-store.ts'
 import { translateBase } from '../../read/translate/model-parts.ts'
 import { createIngressFilter } from '../../read/translate/select.ts'
 import { Graph, type PipelineStage, type PipelineTable } from '../graph/graph.ts'
@@ -328,11 +329,18 @@ export class Pipeline {
     // A view of the cluster that records each read as a dependency of the running cell.
     const recorded = createTrackedInputs(this.view, this.#graph)
     const report = (problem: Problem): void => this.outputs.putProblems([problem])
-    // A Secret whose certificate and key have become unusable is replaced with its last good pair.
-    const secrets = withLastGoodKeyPairs(recorded.snapshot.secrets, quarantine.lastGood.tlsSecrets, options, report)
-    const inputs = { ...recorded, snapshot: { ...recorded.snapshot, secrets } }
     const configMapKey = options.configMap as ObjectKey | undefined
-    const { value: settingTexts, problems } = this.#usableSettings(inputs.snapshot, configMapKey)
+    const { value: settingTexts, problems } = this.#usableSettings(recorded.snapshot, configMapKey)
+    const cipherLists = cipherSettingsOf(settingTexts ?? {})
+    // A Secret whose certificate and key have become unusable is replaced with its last good pair.
+    const secrets = withLastGoodKeyPairs(
+      recorded.snapshot.secrets,
+      quarantine.lastGood.tlsSecrets,
+      options,
+      report,
+      cipherLists,
+    )
+    const inputs = { ...recorded, snapshot: { ...recorded.snapshot, secrets } }
     const base = translateBase(inputs.snapshot, options, settingTexts)
     const { baseModel } = base
     const ingressClasses = [...inputs.snapshot.ingressClasses].map((ingressClass) => [
@@ -355,7 +363,7 @@ export class Pipeline {
       context: {
         ...base.context,
         lookUpNginxError: (content) => quarantine.contentRejectionReason(content, settingTexts),
-        renewalErrorOf: (secret) => renewalErrorOf(secret, recorded.snapshot.secrets, options),
+        renewalErrorOf: (secret) => renewalErrorOf(secret, recorded.snapshot.secrets, options, cipherLists),
       },
       configMapData: settingTexts,
       extension,

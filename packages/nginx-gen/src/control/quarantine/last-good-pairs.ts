@@ -13,12 +13,14 @@ import { readTlsSecret } from '../../read/translate/certificate-store.ts'
  * that lacks `tls.crt` or `tls.key` gets no substitute. Iteration always yields the Secrets unchanged.
  *
  * @param lastGood - the last version of each Secret that had a usable pair; `get` keeps it up to date
+ * @param cipherLists - the `cipherSettingsOf` the main ConfigMap
  */
 export function withLastGoodKeyPairs(
   secrets: ObjectCollection<Secret>,
   lastGood: Map<string, Secret>,
   options: ControllerOptions,
   report: (problem: Problem) => void,
+  cipherLists: readonly (string | undefined)[] = [],
 ): ObjectCollection<Secret> {
   // `withPairOf(current)(lastGoodSecret)` is the current Secret with the last good certificate and key. It is
   // memoized, so the same two versions give the same object, and caches that are keyed by that object stay valid.
@@ -32,8 +34,7 @@ export function withLastGoodKeyPairs(
       lastGood.delete(key)
       return secret
     }
-    // `readTlsSecret` returns an error message if the pair is malformed or the key does not belong to the certificate.
-    const pairOrError = readTlsSecret(secret, options)
+    const pairOrError = readTlsSecret(secret, options, cipherLists)
     if (typeof pairOrError !== 'string') {
       lastGood.set(key, secret)
       return secret
@@ -44,6 +45,8 @@ export function withLastGoodKeyPairs(
       lastGood.delete(key)
       return secret
     }
+    // The security level has risen since.
+    if (typeof readTlsSecret(lastGoodSecret, options, cipherLists) === 'string') return secret
     const fallback = 'its last good certificate and key are used'
     const object = refOf(secret, 'Secret')
     report({ code: 'NGX_CERTIFICATE', severity: 'warning', object, path: 'data', message: pairOrError, fallback })
@@ -69,9 +72,11 @@ export function renewalErrorOf(
   served: Secret,
   latest: ObjectCollection<Secret>,
   options: ControllerOptions,
+  cipherLists: readonly (string | undefined)[] = [],
 ): string | undefined {
   const secret = latest.get(served.metadata?.name ?? '', served.metadata?.namespace)
-  const pairOrError = secret === undefined || secret === served ? undefined : readTlsSecret(secret, options)
+  const pairOrError =
+    secret === undefined || secret === served ? undefined : readTlsSecret(secret, options, cipherLists)
   return typeof pairOrError === 'string' ? pairOrError : undefined
 }
 

@@ -3,7 +3,7 @@
 // decides which certificate to serve.
 
 import { decodeBase64Bytes } from './base64.ts'
-import { childrenOf, type DerElement, readElements, readOid, readText, readTime } from './der.ts'
+import { childrenOf, type DerElement, readFirstElement, readOid, readText, readTime } from './der.ts'
 
 /** The fields that `readCertificate` extracts from a certificate. No signature has been checked. */
 export interface CertificateFacts {
@@ -51,24 +51,6 @@ export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
 }
 
 /**
- * Reports whether a PEM bundle has a block with this label, has at least one certificate or CRL, and has none that is
- * truncated or otherwise undecodable. OpenSSL rejects the whole file if one block is damaged.
- */
-export function isCompleteBundle(pem: string, label: RegExp): boolean {
-  const isComplete = (der: Uint8Array): boolean => {
-    try {
-      return readElements(der).length > 0
-    } catch {
-      return false
-    }
-  }
-  // A damaged block still has its BEGIN line, so there are then more of those lines than complete blocks.
-  const beginLines = pem.match(/^-----BEGIN (?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)-----/gm) ?? []
-  const completeBlocks = pemBlocks(pem, /^(?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)$/).filter(isComplete)
-  return pemBlocks(pem, label).length > 0 && completeBlocks.length >= Math.max(beginLines.length, 1)
-}
-
-/**
  * Returns the names, validity period and issuer of the first certificate in `pem`, or `undefined` if there is no
  * readable certificate.
  */
@@ -112,7 +94,7 @@ function matchesName(pattern: string, host: string): boolean {
 
 /** Returns the fields of the SEQUENCE at the start of `der`. */
 export function firstElementFields(der: Uint8Array): DerElement[] {
-  return childrenOf(readElements(der)[0])
+  return childrenOf(readFirstElement(der))
 }
 
 /** Returns the OID of an AlgorithmIdentifier, in dotted form. */
@@ -120,13 +102,18 @@ export function algorithmOid(algorithmIdentifier: DerElement | undefined): strin
   return readOid(childrenOf(algorithmIdentifier)[0])
 }
 
-/**
- * Returns the fields of the first certificate's signed part (TBSCertificate): serial number, signature algorithm,
- * issuer, validity, subject, public key info, and then the optional ones.
- */
+/** Returns the `signedFieldsOf` the first certificate. */
 export function certificateFields(pem: string): DerElement[] {
   const [certificate] = pemBlocks(pem, /^(?:X509 |TRUSTED )?CERTIFICATE$/)
   if (certificate === undefined) throw new RangeError('no certificate')
+  return signedFieldsOf(certificate)
+}
+
+/**
+ * Returns the fields of a certificate's signed part (TBSCertificate): serial number, signature algorithm, issuer,
+ * validity, subject, public key info, and then the optional ones.
+ */
+export function signedFieldsOf(certificate: Uint8Array): DerElement[] {
   const [signedPart] = firstElementFields(certificate)
   const fields = childrenOf(signedPart)
   // The version field is optional. Skipping it gives the other fields fixed positions.

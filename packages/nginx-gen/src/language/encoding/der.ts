@@ -19,6 +19,11 @@ export function readElements(bytes: Uint8Array): DerElement[] {
   return elements
 }
 
+/** Parses the element at the start of `bytes`. Like OpenSSL, it ignores what follows. */
+export function readFirstElement(bytes: Uint8Array): DerElement | undefined {
+  return readElements(bytes.subarray(0, readHeader(bytes, 0).end))[0]
+}
+
 /** Parses the elements inside a constructed element, such as a SEQUENCE. Returns an empty list for `undefined`. */
 export function childrenOf(element: DerElement | undefined): DerElement[] {
   return element === undefined ? [] : readElements(element.content)

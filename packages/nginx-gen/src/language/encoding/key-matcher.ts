@@ -2,7 +2,12 @@
 // cannot import `node:crypto` itself, because it also runs in browsers.
 
 /** Reports whether `keyPem` contains the private key of the first certificate in `certificatePem`. Never throws. */
-export type KeyMatcher = (certificatePem: string, keyPem: string) => boolean
+export type KeyMatcher = ((certificatePem: string, keyPem: string) => boolean) & {
+  /** Checks each further certificate of a chain. Without it, only their outer structure is checked. */
+  readonly canParseCertificate?: (pem: string) => boolean
+}
+
+const maxCachedIssuers = 256
 
 /** The part of `node:crypto` that `createKeyMatcher` uses. */
 export interface KeyCrypto<Key> {
@@ -18,11 +23,25 @@ export interface KeyCrypto<Key> {
  * translateIngresses(snapshot, { keyMatches: createKeyMatcher(await import('node:crypto')) })
  */
 export function createKeyMatcher<Key>(crypto: KeyCrypto<Key>): KeyMatcher {
-  return (certificatePem, keyPem) => {
+  const matches: KeyMatcher = (certificatePem, keyPem) => {
     try {
       return new crypto.X509Certificate(certificatePem).checkPrivateKey(crypto.createPrivateKey(keyPem))
     } catch {
       return false
     }
   }
+  // Parsing is slow, and most chains share their issuers.
+  const parsedIssuers = new Set<string>()
+  const canParseCertificate = (pem: string): boolean => {
+    if (parsedIssuers.has(pem)) return true
+    try {
+      new crypto.X509Certificate(pem)
+    } catch {
+      return false
+    }
+    if (parsedIssuers.size === maxCachedIssuers) parsedIssuers.clear()
+    parsedIssuers.add(pem)
+    return true
+  }
+  return Object.assign(matches, { canParseCertificate })
 }

@@ -4,7 +4,7 @@
 // Source: ingress-nginx 1.15 annotations/authtls.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { isCompleteBundle, pemBlocks } from '../../language/encoding/certificate.ts'
+import { certificateLabel, crlLabel, whyBundleUnloadable } from '../../language/encoding/key-material.ts'
 import { word } from '../../language/syntax/node.ts'
 import { isValidPcre } from '../../language/values/compiles.ts'
 import {
@@ -198,10 +198,11 @@ function readCaSecret(
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
   if (data === undefined) return missingObjectError('Secret', name, reference)
   const ca = decodeBase64(data['ca.crt'])
-  if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return { message: `Secret ${name} has no ca.crt` }
-  if (!isCompleteBundle(ca, /CERTIFICATE$/)) return { message: `ca.crt of Secret ${name} has a damaged certificate` }
+  if (ca === undefined || !ca.includes('CERTIFICATE-----')) return { message: `Secret ${name} has no ca.crt` }
+  const caError = whyBundleUnloadable(ca, certificateLabel)
+  if (caError !== undefined) return { message: `ca.crt of Secret ${name} has a damaged certificate: ${caError}` }
   const crl = decodeBase64(data['ca.crl'])
-  if (crl !== undefined && !isCompleteBundle(crl, /CRL$/))
-    return { message: `ca.crl of Secret ${name} is not a valid revocation list` }
+  const crlError = crl === undefined ? undefined : whyBundleUnloadable(crl, crlLabel)
+  if (crlError !== undefined) return { message: `ca.crl of Secret ${name} is not a valid revocation list: ${crlError}` }
   return { ca, crl }
 }

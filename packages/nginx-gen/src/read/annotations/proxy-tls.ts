@@ -4,8 +4,9 @@
 // Source: ingress-nginx 1.15 annotations/proxyssl.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { isCompleteBundle } from '../../language/encoding/certificate.ts'
 import { keyMatches } from '../../language/encoding/embedded-key.ts'
+import { certificateLabel, checkKeyPair, whyBundleUnloadable } from '../../language/encoding/key-material.ts'
+import { whyTooWeak } from '../../language/encoding/security-level.ts'
 import { type ConfigNode, type Directive, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   basicChars,
@@ -225,14 +226,16 @@ function readProxySslSecret(
   const certificate = decodeBase64(data['tls.crt'])
   const key = decodeBase64(data['tls.key'])
   const ca = decodeBase64(data['ca.crt'])
-  if (ca !== undefined && !isCompleteBundle(ca, /CERTIFICATE$/))
-    return { message: `ca.crt of Secret ${name} is not a valid certificate` }
+  const caError = ca === undefined ? undefined : whyBundleUnloadable(ca, certificateLabel)
+  if (caError !== undefined) return { message: `ca.crt of Secret ${name} is not a valid certificate: ${caError}` }
   if (certificate === undefined || key === undefined) {
     return ca === undefined
       ? { message: `Secret ${name} has neither ca.crt nor tls.crt and tls.key` }
       : { ca, pair: undefined }
   }
-  const isMatchingPair = context.options.keyMatches ?? keyMatches
-  if (!isMatchingPair(certificate, key)) return { message: `tls.key of Secret ${name} does not belong to tls.crt` }
+  const checked = checkKeyPair(certificate, key, context.options.keyMatches ?? keyMatches)
+  const pairError =
+    typeof checked === 'string' ? checked : whyTooWeak(checked, context.options.host?.securityLevel ?? 0)
+  if (pairError !== undefined) return { message: `Secret ${name} cannot be used: ${pairError}` }
   return { ca, pair: `${certificate.trimEnd()}\n${key.trimEnd()}\n` }
 }

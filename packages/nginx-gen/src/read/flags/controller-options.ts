@@ -122,6 +122,8 @@ export interface ControllerOptions {
         readonly webhookPort: number | undefined
         /** Whether the controller answers nginx's DNS queries for the names that tenants choose. */
         readonly hasResolver: boolean
+        /** OpenSSL's security level where no cipher list sets one. Without it, keys of any size are accepted. */
+        readonly securityLevel?: number | undefined
         /**
          * The directory in which nginx workers record their long-lived connections, so that the controller can check
          * that they are still allowed after a configuration change. Requires Lua.

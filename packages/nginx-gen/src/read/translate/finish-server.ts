@@ -5,7 +5,7 @@
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
 import { defaultCertificateId } from '../model/tls.ts'
-import { createCertificateStore } from './certificate-store.ts'
+import { cipherSettingsOf, createCertificateStore } from './certificate-store.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
 import { findServicePort } from './endpoints.ts'
 import { mergeHostSettings } from './host-settings.ts'
@@ -29,7 +29,8 @@ export function finishServer(
 ): FinishedServer {
   const { host, ingresses } = draft
   const hostSettings = mergeHostSettings(ingresses)
-  const certificate = selectCertificate(host, ingresses, createCertificateStore(context), problems)
+  const cipherLists = [...cipherSettingsOf(context.settings), hostSettings.ciphers, hostSettings.snippet]
+  const certificate = selectCertificate(host, ingresses, createCertificateStore(context, cipherLists), problems)
   const isPassthrough = context.options.sslPassthrough && hostSettings.wantsPassthrough
   const { locations, usesRegex } = buildOrderedLocations(host, draft.locations, problems)
   problems.push(...ignoredAliasProblems(draft, drafts, context))

@@ -14,7 +14,8 @@ import {
   type ResolveOptions,
 } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { isCompleteBundle, readCertificate } from '../../language/encoding/certificate.ts'
+import { readCertificate } from '../../language/encoding/certificate.ts'
+import { certificateLabel, whyBundleUnloadable } from '../../language/encoding/key-material.ts'
 import { isValidPcre } from '../../language/values/compiles.ts'
 import { rewrite } from '../annotations/rewrite.ts'
 import { type GatewayOptions, objectVersionKey, sharesAddress } from '../flags/gateway-options.ts'
@@ -104,9 +105,7 @@ export function buildResolverOptions(
         : nginxRejectionOf(context, objectVersionKey(secret))
     },
     checkCaBundle: (configMap) =>
-      hasValidCaBundle(configMap)
-        ? nginxRejectionOf(context, objectVersionKey(configMap))
-        : 'ca.crt is not a valid PEM certificate',
+      whyCaBundleInvalid(configMap) ?? nginxRejectionOf(context, objectVersionKey(configMap)),
     // nginx receives the pattern anchored by `anchorRegex`, so that form must compile too.
     checkRegex: (pattern) =>
       isValidPcre(pattern) && isValidPcre(anchorRegex(pattern))
@@ -142,10 +141,13 @@ function parametersError(
   return sharesIngressAddress && hasParameters ? { reason: 'InvalidParameters', path: 'spec', message } : undefined
 }
 
-const hasValidCaBundle = memoizeByIdentity(
-  ({ data }: ConfigMap) =>
-    readCertificate(data?.['ca.crt'] ?? '') !== undefined && isCompleteBundle(data?.['ca.crt'] ?? '', /CERTIFICATE$/),
-)
+const whyCaBundleInvalid = memoizeByIdentity(({ data }: ConfigMap): string | undefined => {
+  // `caBundleFile` trims it too.
+  const pem = data?.['ca.crt']?.trim() ?? ''
+  if (readCertificate(pem) === undefined) return 'ca.crt is not a valid PEM certificate'
+  const error = whyBundleUnloadable(pem, certificateLabel)
+  return error && `ca.crt is not a valid PEM certificate: ${error}`
+})
 
 /** Returns the certificate in a Secret, or an error message. */
 export function readTlsSecret(context: ReadContext, { metadata }: Secret): CertificateOrError {

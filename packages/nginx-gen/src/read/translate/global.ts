@@ -4,13 +4,14 @@
 
 import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewire/kube-model'
 import { decodeBase64, decodeBase64Bytes } from '../../language/encoding/base64.ts'
-import { pemBlocks } from '../../language/encoding/certificate.ts'
 import { hashText } from '../../language/encoding/hash.ts'
+import { whyDhParametersUnloadable } from '../../language/encoding/key-material.ts'
 import { controlCharacters } from '../../language/values/value-parser.ts'
 import { isHeaderName } from '../../language/values/values.ts'
 import { findUnknownVariable, isDefinedVariable } from '../annotations/variables.ts'
 import type { ResolvedGlobalSettings } from '../model/model.ts'
 import type { ConfigFile } from '../model/tls.ts'
+import { securityLevelOf } from './certificate-store.ts'
 import type { ReadContext } from './drafts.ts'
 
 /**
@@ -84,8 +85,11 @@ function readDhParamFile({ settings, snapshot, options }: ReadContext, problems:
   if (reference === '') return undefined
   const [namespace = '', name = ''] = reference.split('/')
   const content = decodeBase64(snapshot.secrets.get(name, namespace)?.data?.['dhparam.pem'])
-  if (content === undefined || pemBlocks(content, /DH PARAMETERS$/).length === 0) {
-    const message = `Secret ${reference} has no dhparam.pem`
+  const error = content && whyDhParametersUnloadable(content, securityLevelOf(options, [settings['ssl-ciphers']]))
+  if (!content || error) {
+    const message = error
+      ? `dhparam.pem of Secret ${reference} cannot be used: ${error}`
+      : `Secret ${reference} has no dhparam.pem`
     problems.push(settingProblem(options.configMap, 'ssl-dh-param', message, 'no parameters are set'))
     return undefined
   }

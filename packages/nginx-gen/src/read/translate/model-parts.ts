@@ -192,7 +192,8 @@ function isExactHost(host: string): boolean {
 function readDefaultCertificate(context: ReadContext, problems: Problem[]): Certificate | undefined {
   const [namespace = '', name = ''] = (context.options.defaultCertificate ?? '').split('/')
   if (name === '') return undefined
-  const certificateOrError = createCertificateStore(context).read(namespace, name)
+  // nginx loads this certificate before it applies a snippet's `ssl_conf_command`.
+  const certificateOrError = createCertificateStore(context, [context.settings['ssl-ciphers']]).read(namespace, name)
   if (typeof certificateOrError !== 'string') return certificateOrError
   problems.push({
     code: 'NGX_CERTIFICATE',
