@@ -28,6 +28,9 @@ function site(name) {
   return { ...plain, spec: { ...plain.spec, tls: [{ hosts: [`${name}.victim.test`], secretName: name }] } }
 }
 
+const verifying = (name) =>
+  ingress('victim', name, { 'auth-tls-secret': `victim/${name}`, 'auth-tls-verify-client': 'optional' })
+
 const dial = (name) =>
   connect({ port: 443, host: '127.0.0.1', servername: `${name}.victim.test`, rejectUnauthorized: false })
 const getTls = (name) =>
@@ -143,8 +146,6 @@ export const keyMaterialScenarios = {
 
   'a CA bundle or CRL that nginx cannot load denies': async (lab: Lab) => {
     const { root, bundles, crls, loadsWith } = samples
-    const verifying = (name) =>
-      ingress('victim', name, { 'auth-tls-secret': `victim/${name}`, 'auth-tls-verify-client': 'optional' })
     const policy = (name) => ({
       apiVersion: gatewayApi,
       kind: 'BackendTLSPolicy',
@@ -200,6 +201,24 @@ export const keyMaterialScenarios = {
     }
     await assertEach(files, isUsed, (pem) => loadsWith({ ssl_dhparam: pem }))
     assert.doesNotMatch(lab.controller.output(), /\[emerg\]|SSL_CTX_/)
+  },
+
+  'a CA or CRL that only OpenSSL rejects denies, too': async (lab: Lab) => {
+    const { root } = samples
+    const withoutFields = (label) => `-----BEGIN ${label}-----\nMAMCAQE=\n-----END ${label}-----\n`
+    const names = ['deep-ca', 'deep-crl']
+    const responses = async () => (await Promise.all(names.map(getTls))).join()
+    await change(
+      lab,
+      names.map((name) => [secret(name, { 'ca.crt': root.cert }), verifying(name)]),
+    )
+    assert.equal(await responses(), '200 victim,200 victim')
+    lab.apply(
+      secret('deep-ca', { 'ca.crt': root.cert + withoutFields('CERTIFICATE') }),
+      secret('deep-crl', { 'ca.crt': root.cert, 'ca.crl': withoutFields('X509 CRL') }),
+    )
+    await until(responses, '403,403')
+    lab.remove(...names.map(verifying))
   },
 
   'a bad default certificate stops neither a reload nor a start': async (lab: Lab) => {

@@ -27,6 +27,7 @@ export const pemForms = {
   'blank-first-line': (pem) => editLines(pem, 1, 0, ''),
   'blank-line': (pem) => editLines(pem, 2, 0, ''),
   'trailing-spaces': (pem) => pem.replaceAll('\n', ' \n'),
+  'dos-end-of-file': (pem) => `${pem.trim()}\x1a\n`,
   'indented-body': (pem) => pem.replaceAll(/^(?=\w)/gm, '  '),
   unwrapped: (pem) => pem.replaceAll(/(?<!-)\n(?!-)/g, ''),
   'one-line': (pem) => `${pem.replaceAll('\n', ' ')}\n`,

@@ -11,7 +11,7 @@ const maxCachedIssuers = 256
 
 /** The part of `node:crypto` that `createKeyMatcher` uses. */
 export interface KeyCrypto<Key> {
-  readonly X509Certificate: new (pem: string) => { checkPrivateKey(key: Key): boolean }
+  readonly X509Certificate: new (pem: string) => { checkPrivateKey(key: Key): boolean; readonly publicKey?: unknown }
   readonly createPrivateKey: (pem: string) => Key
 }
 
@@ -35,7 +35,8 @@ export function createKeyMatcher<Key>(crypto: KeyCrypto<Key>): KeyMatcher {
   const canParseCertificate = (pem: string): boolean => {
     if (parsedIssuers.has(pem)) return true
     try {
-      new crypto.X509Certificate(pem)
+      // The getter throws for a corrupt key.
+      void new crypto.X509Certificate(pem).publicKey
     } catch {
       return false
     }

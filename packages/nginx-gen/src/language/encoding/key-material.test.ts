@@ -18,7 +18,7 @@ it('accepts no issuer with a changed character that OpenSSL rejects, whatever it
         const issuer = pem.certificate.slice(0, index) + character + pem.certificate.slice(index + 1)
         const check = (matches) => checkKeyPair(`${pem.certificate}\n${issuer}`, pem.key, matches)
         expect(check(cached)).toEqual(check(createKeyMatcher(crypto)))
-        if (typeof check(cached) !== 'string') expect(() => new crypto.X509Certificate(issuer)).not.toThrow()
+        if (typeof check(cached) !== 'string') expect(() => new crypto.X509Certificate(issuer).publicKey).not.toThrow()
       },
     ),
   )

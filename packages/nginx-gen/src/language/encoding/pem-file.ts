@@ -23,13 +23,12 @@ export interface PemFile {
 }
 
 /** OpenSSL reads 254 characters at a time, so it skips a block that is all on one line. */
-const beginLine = /^(\uFEFF)?-----BEGIN (.{0,238})-----$/
+const beginLine = /^(\uFEFF)?-----BEGIN (.{0,238})-----$/s
 
 export function readPemFile(pem: string): PemFile {
-  // A NUL ends a line early, and trailing white space is ignored.
-  const lines = pem
-    .split('\n')
-    .map((line) => (line.includes('\0') ? line.slice(0, line.indexOf('\0')) : line).trimEnd())
+  // A NUL ends a line early.
+  const rawLines = pem.replaceAll(/\0[^\n]*/g, '').split('\n')
+  const lines = rawLines.map(trimLine)
   const blocks: PemBlock[] = []
   // A byte order mark is allowed at the start, and directly after a block.
   let lineAfterBlock = 0
@@ -40,11 +39,18 @@ export function readPemFile(pem: string): PemFile {
     while (end < lines.length && !lines[end]?.startsWith('-----END ')) end += 1
     const block = readBlock(label, lines.slice(index + 1, end), lines[end])
     if (typeof block === 'string') return { blocks, error: `the PEM block at line ${index + 1} ${block}` }
-    blocks.push({ ...block, line: index + 1 })
+    blocks.push({ ...block, line: index + 1, text: `${rawLines.slice(index, end + 1).join('\n')}\n` })
     index = end
     lineAfterBlock = end + 1
   }
   return { blocks, error: undefined }
+}
+
+/** Cuts a line after its last visible ASCII character. */
+function trimLine(line: string): string {
+  let end = line.length
+  while (end > 0 && (line.charCodeAt(end - 1) <= 0x20 || line.charCodeAt(end - 1) > 0x7f)) end -= 1
+  return line.slice(0, end)
 }
 
 const base64LineLength = 64
@@ -54,7 +60,7 @@ function readBlock(
   label: string,
   body: readonly string[],
   endLine: string | undefined,
-): Omit<PemBlock, 'line'> | string {
+): Omit<PemBlock, 'line' | 'text'> | string {
   const expectedEnd = `-----END ${label}-----`
   if (endLine !== expectedEnd)
     return endLine?.startsWith(expectedEnd) ? 'has no newline after its END line' : 'has no matching END line'
@@ -73,5 +79,5 @@ function readBlock(
   const isBase64 = !hasUnfinishedHeader && base64.length % 4 === 0 && /^[A-Za-z0-9+/=]+$/.test(base64)
   const der = isBase64 ? decodeBase64Bytes(base64) : undefined
   if (der === undefined) return 'is not valid base64'
-  return { label, der, hasHeader: blank > 0, text: `-----BEGIN ${label}-----\n${body.join('\n')}\n${endLine}\n` }
+  return { label, der, hasHeader: blank > 0 }
 }

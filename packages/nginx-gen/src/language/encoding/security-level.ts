@@ -25,7 +25,7 @@ export function whyTooWeak(weaknesses: readonly Weakness[], securityLevel: numbe
 }
 
 /** The smallest sizes that levels 1 and 2 accept. OpenSSL rounds the strength of RSA, so 2047 bits pass, too. */
-const minimumBits = { RSA: [920, 1964], DSA: [1024, 2048], DH: [1024, 2048], EC: [160, 224] } as const
+const minimumBits = { RSA: [920, 1963], DSA: [1024, 2048], DH: [1024, 2048], EC: [160, 224] } as const
 
 const weakDigests: ReadonlyMap<string, string> = new Map([
   ['1.2.840.113549.1.1.2', 'MD2'],
