@@ -5,6 +5,7 @@ import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hasAllOfKind } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
+import { placeholderPattern } from '../input/repository-files.ts'
 import { endpointSlicesOf } from '../input/slices-of.ts'
 
 /** Why a simulated answer rests on a guess. Neither an assertion about it nor the negation passes. */
@@ -33,7 +34,8 @@ export function whyUndecided(doubts: readonly Doubt[], isMet = false): string | 
 
 const rejectionsOf = memoizeByIdentity((problems: Input['problems']) =>
   groupBy(
-    problems.filter(({ code }) => code === 'CLI_REFUSED'),
+    // The message quotes the value. A placeholder in it is substituted before the object is applied.
+    problems.filter(({ code, message }) => code === 'CLI_REFUSED' && !placeholderPattern.test(message)),
     ({ object }) => printRef(object),
   ),
 )

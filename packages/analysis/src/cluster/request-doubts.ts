@@ -60,7 +60,20 @@ function backendDoubts(known: KnownObjects, decision: Decision): readonly Doubt[
   if (replaced)
     return [...invalid, ...unknownPodDoubts(known, replaced).map((one) => ({ ...one, allowsExpected: false }))]
   if (decision.kind === 'denied' || decision.kind === 'redirected') return invalid
-  return [...invalid, ...services.flatMap((service) => unknownPodDoubts(known, service))]
+  return [
+    ...invalid,
+    ...services.flatMap((service) => unknownPodDoubts(known, service)),
+    ...substituteDoubts(known, decision),
+  ]
+}
+
+/** Doubts a 503 if the Ingress has a `default-backend` whose Pods are unknown. */
+export function substituteDoubts(known: KnownObjects, { kind, location }: Decision): readonly Doubt[] {
+  const owner = location?.route.ingress
+  if (kind !== 'no-endpoints' || owner === undefined) return []
+  const { annotations = {} } = known.input.snapshot.ingresses.get(owner.name, owner.namespace)?.metadata ?? {}
+  const name = annotations['nginx.ingress.kubernetes.io/default-backend']
+  return name ? unknownPodDoubts(known, { ...owner, kind: 'Service', name }) : []
 }
 
 /** Returns the Service of the matching rule, if a default backend or error page answers because it has no endpoints. */

@@ -98,8 +98,14 @@ export function accountForUnreadInput({ input, doubts }: SimulatedCluster, hops:
         fix: 'ask a cluster',
       }),
     )
-  const [doubt] = verdictOf(hops) === 'fails' ? doubts.denial() : doubts.objects(hops.flatMap(({ objects }) => objects))
-  if (doubt !== undefined) return asUnknown(unknownHop('client', doubt))
+  const { verdict, needsLogin, ranges } = decidingHop(hops) ?? {}
+  // An invalid object neither serves nor protects, but it may well be the cause of a failure.
+  const reliesOnObjects = verdict !== 'fails' || needsLogin || ranges
+  const [doubt] = [
+    ...(reliesOnObjects ? doubts.objects(hops.flatMap(({ objects }) => objects)) : []),
+    ...(verdict === 'fails' ? doubts.denial() : []),
+  ]
+  if (doubt !== undefined) return asUnknown({ ...unknownHop('client', doubt), doubtsPath: true })
   const problem = problems.find(isUnreadableInput)
   if (problem === undefined) return hops
   const unreadInputHop = unknownHop('client', {

@@ -46,6 +46,8 @@ export interface Hop {
   readonly ranges?: readonly string[]
   /** The directive of an nginx snippet that cannot be simulated, if that makes the verdict `unknown`. */
   readonly directive?: string
+  /** True if the cluster may have other objects than those of the path, so that its backends are unknown too. */
+  readonly doubtsPath?: boolean
 }
 
 /** A backend that may receive the connection. */
@@ -162,10 +164,10 @@ export function bestByVerdict<T extends { readonly hops: readonly Hop[] }>(paths
 
 /**
  * Returns the Services to which the request is sent, as `svc/NAMESPACE/NAME`. Includes Services that are not in the
- * input. The list is empty if the verdict is `fails`, or if a snippet may send the request elsewhere.
+ * input. The list is empty if the verdict is `fails`, or if the request may go elsewhere.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
-  if (verdict === 'fails' || hops.some(({ directive }) => directive !== undefined)) return []
+  if (verdict === 'fails' || hops.some(({ directive, doubtsPath }) => directive !== undefined || doubtsPath)) return []
   // `backends` may omit a Service that is missing from the input, but the hops after the last routing step name it.
   const afterRoute = hops
     .slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1)

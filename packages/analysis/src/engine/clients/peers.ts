@@ -35,6 +35,11 @@ export function isExternalClient(context: ExplainContext, peer: FlowEnd): boolea
   return hasAllPods || !isPrivateIp(ip)
 }
 
+/** Reports whether a client is given as an address that nothing suggests to be a Pod's. */
+export function isOutsidePodRanges({ cluster }: ExplainContext, { kind, ip }: FlowEnd): boolean {
+  return kind !== 'pod' && ip !== undefined && !cluster.networks().pods.some((network) => contains(network, ip))
+}
+
 /** Reports whether a client is outside both the cluster and the private network of internal load balancers. */
 export function isInternetClient(context: ExplainContext, peer: FlowEnd): boolean {
   return isExternalClient(context, peer) && !(peer.ip && isPrivateIp(peer.ip))

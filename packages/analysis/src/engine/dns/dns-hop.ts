@@ -7,7 +7,7 @@ import { type Ip, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model
 import { isK8sGatewayNxdomain } from '../../cluster/query-doubts.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'
-import { isExternalClient, isNodePeer } from '../clients/peers.ts'
+import { isExternalClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
 import { continueAfter, nextStep, type StepInputs, type StepPlan, splitTraffic } from '../plan.ts'
@@ -48,6 +48,7 @@ export function runDnsStep(context: ExplainContext, step: StepInputs['name']): S
     const fix = 'use the host of an Ingress or route, or ask with --from a Pod'
     return [failingHop('dns', { what, object: intendedServiceRef, fix })]
   }
+  if (isOutsidePodRanges(context, from) && isIngressOrRouteHost(context, name)) return [toPublicName]
   if (pod === undefined) return interpretLookup(context, step, intendedServiceRef)
   if (!usesClusterDns(pod.spec, context.snapshot))
     return intendedServiceRef

@@ -9,12 +9,13 @@ import { type Explanation, type Ingress, type ObjectRef, printRef, refOf } from 
 import { type Backend, backendsByName, defaultBackendName, type Model } from '@kubewire/nginx-gen'
 import { type Decision, type RequestBranch, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
-import { findReplacedService, ingressDoubts } from '../../cluster/request-doubts.ts'
+import type { Doubt } from '../../cluster/doubt.ts'
+import { findReplacedService, ingressDoubts, substituteDoubts } from '../../cluster/request-doubts.ts'
 import { explainHttpOutcome } from '../../layers/http-request.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
+import { decidingHop, type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
 import { continueAfter, nextStep, type RouteResult, type StepPlan, splitTraffic } from '../plan.ts'
 import { checkTlsSecretExists } from '../web/handshake.ts'
 import { buildIngressBackendRequest, readResponseLimits } from '../web/sent-request.ts'
@@ -50,6 +51,8 @@ export function routeByNginx(
   if (!result.lacksEndpoints) return result
   // If only the input lacks the backend's endpoints, nginx does not answer 503, and goes on to the access checks.
   const reconsider = (hops: readonly Hop[]): StepPlan => {
+    const isScaledToZero = decidingHop(hops)?.cause?.field === 'spec.replicas'
+    if (isScaledToZero && result.substituteDoubt) return [unknownHop('route', result.substituteDoubt)]
     if (verdictOf(hops) !== 'unknown') return hops
     const { plan } = simulateRoute(context, routing, 'assumed')
     return plan.some((item) => 'verdict' in item && mayDeny(item)) ? plan : hops
@@ -73,7 +76,7 @@ function simulateRoute(
   context: ExplainContext,
   { controller, ingresses, closestIngress, from, request }: IngressRouting,
   endpoints: 'actual' | 'assumed',
-): RouteResult & { readonly lacksEndpoints?: boolean } {
+): RouteResult & { readonly lacksEndpoints?: boolean; readonly substituteDoubt?: Doubt | undefined } {
   const { value: model, problems } = controller.translation
   // Drop the request's port, because the controller's Service maps it to nginx's own.
   const [simulatedModel, { port: _, ...simulatedRequest }] = prepareSimulation(model, request, endpoints)
@@ -115,6 +118,7 @@ function simulateRoute(
   return {
     ...forwardToBackends(context, { model, branch, ingress, steps, access }, ingresses, from, request),
     lacksEndpoints: decision.kind === 'no-endpoints',
+    substituteDoubt: substituteDoubts(context.cluster, decision)[0],
   }
 }
 

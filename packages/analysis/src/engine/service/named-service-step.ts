@@ -1,12 +1,12 @@
 // The step of `explain` for a destination that names a Service, such as `svc/shop/web:80`. It finds the Service and
 // port, and chooses the address that the client (`from`) would use.
 
-import { contains, keyOf, parseIp, refOf, type Service } from '@kubewire/kube-model'
+import { keyOf, parseIp, refOf, type Service } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
 import { listServiceEntryPoints, type ServiceEntryPoint } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isExternalClient, isNodePeer } from '../clients/peers.ts'
+import { isExternalClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { bestByVerdict, verdictOf } from '../hop.ts'
 import { continueAfter, type ServiceCall, type StepInputs, type StepPlan, splitTraffic } from '../plan.ts'
@@ -44,7 +44,8 @@ export function runNamedServiceStep(
   })
   if (servicePort === undefined && !/^\d+$/.test(port))
     throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
-  const from = asClientOf(context, client, service)
+  const meetsSourceRanges = service.spec?.loadBalancerSourceRanges?.length && isOutsidePodRanges(context, client)
+  const from: FlowEnd = meetsSourceRanges ? { kind: 'address', ip: client.ip } : client
   const unmappedPlan = planUnmappedPort(context, {
     from,
     service,
@@ -67,13 +68,6 @@ export function runNamedServiceStep(
   const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
   if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
   return entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
-}
-
-/** Source ranges apply to a private address that is not known to be a Pod's. */
-function asClientOf({ cluster }: ExplainContext, client: FlowEnd, { spec }: Service): FlowEnd {
-  const { kind, ip } = client
-  if (kind !== 'unseen' || ip === undefined || !spec?.loadBalancerSourceRanges?.length) return client
-  return cluster.networks().pods.some((network) => contains(network, ip)) ? client : { kind: 'address', ip }
 }
 
 /** For a headless Service whose `port` and `targetPort` differ, connects to the given one on each endpoint. */
