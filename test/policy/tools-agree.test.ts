@@ -1,4 +1,5 @@
 // `referee.kernel.ts` compares `explain` with the daemons. On the same clusters, this compares the other tools with `explain`.
+// The last two properties vary the shape of the files instead.
 
 import { diff, explain, lint } from '@kubewire/analysis'
 import { explainVerdict } from '@kubewire/analysis/internal'
@@ -7,6 +8,8 @@ import { expect, it } from 'vitest'
 import { createEngine } from '../../apps/kubewire/src/ui/engine/create-engine.ts'
 import { seeded } from '../differential/seeded.ts'
 import { seededAttempt, seededCluster, withAges } from './referee-cluster.ts'
+import { answersAbout } from './shapes/entry-points.ts'
+import { facts, isAssumed, nameResolves, omissionsOf, seededShape } from './shapes/seeded-shape.ts'
 
 const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 1)
 const endMs = Date.now() + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
@@ -157,4 +160,53 @@ it.each(seeds)('the matchers, lint, diff, routes() and the map agree with explai
   }
   expect(changes).toBeGreaterThan(0)
   expect(listed).toBeGreaterThan(0)
+})
+
+/** Checks a few seeds, or with KUBEWIRE_FUZZ_SECONDS as many as there is time for. `check` returns the violations. */
+async function expectForShapes(count, check) {
+  const deadlineMs = Date.now() + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
+  for (let seed = firstSeed; seed < firstSeed + count || Date.now() < deadlineMs; seed++) {
+    const random = seeded(seed)
+    expect(await check(seededShape(random), random), `seed ${seed}`).toEqual([])
+  }
+}
+
+it('no two entry points give opposite answers about one fact', async () => {
+  const seen = new Set()
+  await expectForShapes(3 * clusters, async ({ objects, podCidr }, random) => {
+    const shape = { objects, podCidr: random.pick([podCidr, undefined]), isComplete: random.chance(0.3) }
+    const found = await answersAbout(facts, shape)
+    const withDefaultDns = objects.filter(({ metadata }) => metadata.namespace !== 'kube-system')
+    found.get(nameResolves).diff = diff(withDefaultDns, objects).cut.length === 0
+    const has = (fact, answer) => Object.values(found.get(fact) ?? {}).includes(answer)
+    for (const answer of [...found.values()].flatMap(Object.values)) seen.add(answer)
+    return facts
+      .filter((fact) => has(fact, true) && (has(fact, false) || has(fact.excludes, true)))
+      .map((fact) => JSON.stringify([found.get(fact), found.get(fact.excludes), fact]))
+  })
+  expect([...seen]).toEqual(expect.arrayContaining([true, false]))
+})
+
+it('an answer stays or becomes undecided when the files omit a part of the cluster', async () => {
+  let undecided = 0
+  await expectForShapes(1 + clusters, async (shape, random) => {
+    const complete = await answersAbout(facts, shape)
+    const flips = []
+    for (const [omitted, partial] of Object.entries(omissionsOf(shape, random)))
+      for (const [fact, found] of await answersAbout(
+        facts.filter((one) => !isAssumed(omitted, one)),
+        partial,
+      ))
+        for (const [entryPoint, answer] of Object.entries(found)) {
+          const before = complete.get(fact)[entryPoint]
+          if (before === undefined || answer === before) continue
+          if (answer === undefined) undecided++
+          else
+            flips.push(
+              `without ${omitted}, ${entryPoint} ${JSON.stringify(fact[entryPoint] ?? fact.toReach)} is ${answer}`,
+            )
+        }
+    return flips
+  })
+  expect(undecided).toBeGreaterThan(0)
 })

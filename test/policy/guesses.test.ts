@@ -1,0 +1,362 @@
+// Each guess of docs/reference/assumptions.md, beside the nearest input that decides the answer.
+
+import { diff } from '@kubewire/analysis'
+import { loadCluster } from '@kubewire/testing'
+import { describe, expect, it } from 'vitest'
+import { matcherAnswer, scenarioAnswers, writeFiles, yamlOf } from './shapes/entry-points.ts'
+import {
+  admitting,
+  app,
+  configMap,
+  controller,
+  corefile,
+  headerSnippet,
+  hostsBlock,
+  importedCorefile,
+  ingress,
+  luaSnippet,
+  namespace,
+  node,
+  service,
+  snippetsAllowed,
+  workload,
+} from './shapes/objects.ts'
+
+const undecided = undefined
+const [host, url, web, name] = ['shop.test', 'http://shop.test/', 'deploy/shop/web', 'api.shop.svc.cluster.local.']
+const api = app('shop/api')
+const front = (annotations, spec) => ingress('shop/api', host, annotations, spec)
+const balanced = (spec) => app('shop/api', { type: 'LoadBalancer', ...spec })
+
+const matcher =
+  (...args) =>
+  (objects, options) =>
+    matcherAnswer(loadCluster(objects, options), ...args)
+const scenario =
+  (keys) =>
+  async (objects, { files, ...more } = {}) => {
+    const root = writeFiles({ 'k8s/all.yaml': yamlOf(objects), ...files })
+    return (await scenarioAnswers(root, { manifests: ['k8s'], ...keys, ...more })).at(-1)
+  }
+const request = (expected, path = '/') => scenario({ requests: [{ host, path, expect: expected }] })
+const query = (expected) => scenario({ queries: [{ q: `${name} A`, expect: expected }] })
+
+/** A row has a title, the objects, the answer of every check, and their options. */
+function itGives(checks, rows) {
+  it.each(rows)('%s', async (_, objects, answer, options = {}) => {
+    for (const [index, check] of checks.entries())
+      expect(await check([workload('shop/web'), objects], options), `check ${index}`).toBe(answer)
+  })
+}
+
+const isServed = [
+  matcher('toServe', url, 'svc/shop/api'),
+  request({ backend: 'shop/api' }),
+  matcher('toReach', '198.51.100.7', url),
+]
+
+describe('the controller of a site', () => {
+  const second = controller('second', { config: { 'whitelist-source-range': '10.0.0.0/8' } })
+  const watching = (flag, env) => [api, front(), controller('nginx', { args: [flag], env })]
+  const byLabel = watching('--watch-namespace-selector=team=shop')
+  itGives(isServed, [
+    ['is chosen by its IngressClass', [api, front(), second, controller('nginx')], true],
+    ["does not borrow another's ConfigMap", [api, front(), second], true],
+    ['may be the only one, of another class', [api, front({}, { ingressClassName: 'second' }), second], false],
+    ['has a ConfigMap that no workload names', [api, front(), second[1]], false],
+    ['may watch a namespace whose labels are unknown', byLabel, undecided],
+    ['watches a Namespace with the label', [byLabel, namespace('shop', { team: 'shop' })], true],
+    [
+      'watches a namespace by its name label',
+      watching('--watch-namespace-selector=kubernetes.io/metadata.name=shop'),
+      true,
+    ],
+    ['may watch the namespace of an unknown variable', watching('--watch-namespace=$(TEAM)'), undecided],
+    [
+      'watches that of a declared variable',
+      watching('--watch-namespace=$(TEAM)', [{ name: 'TEAM', value: 'shop' }]),
+      true,
+    ],
+  ])
+  const staff = ingress('shop/staff', 'staff.test', {}, { to: 'api', ingressClassName: 'second' })
+  itGives(isServed.slice(1), [
+    ['is the default one beside a site of the only installed one', [api, front(), second, staff], true],
+  ])
+  itGives(
+    [request({ status: 404 })],
+    [['may be of another class', [api, front({}, { ingressClassName: 'nginx-public' })], undecided]],
+  )
+})
+
+describe('an Ingress with a snippet', () => {
+  const [withHeader, withLua] = [headerSnippet, luaSnippet].map((snippet) => [api, front(snippet)])
+  const allowing = controller('nginx', { config: snippetsAllowed })
+  itGives(isServed, [
+    ['is undecided without the settings', withHeader, undecided],
+    ['is undecided if the named ConfigMap is missing', [withHeader, allowing[0]], undecided],
+    [
+      'is undecided if ingress-nginx 1.11 lacks it',
+      [withHeader, controller('nginx', { version: '1.11.3' })[0]],
+      undecided,
+    ],
+    ['is rejected by known settings', [withHeader, controller('nginx')], false],
+    [
+      'is served by ingress-nginx 1.11',
+      [withHeader, controller('nginx', { version: '1.11.3', config: { 'allow-snippet-annotations': 'true' } })],
+      true,
+    ],
+    ['may have Lua in ingress-nginx', [withLua, allowing], true],
+    [
+      'may not have Lua in ingress-ts',
+      [withLua, controller('nginx', { config: snippetsAllowed, image: 'ingress-ts:0.6.0' })],
+      false,
+    ],
+    ['is undecided with Lua if the program is unknown', [withLua, allowing[1]], undecided],
+    [
+      'may configure ModSecurity',
+      [api, allowing, front({ 'enable-modsecurity': 'true', 'modsecurity-snippet': 'SecRuleEngine On' })],
+      true,
+    ],
+    ['leaves other paths decided', [api, front(), ingress('shop/open', host, headerSnippet, { path: '/admin' })], true],
+    ['leaves other hosts decided', [api, front(), ingress('shop/open', '*.test', headerSnippet)], true],
+  ])
+  itGives([request({ status: 404 })], [["is rejected by the scenario's settings", withHeader, true, { configMap: {} }]])
+  const login = front({ 'auth-url': 'https://sso.example.org/' })
+  itGives(
+    [matcher('toRequireLogin', `${url}admin`)],
+    [['may bypass a login', [api, login, ingress('shop/open', host, headerSnippet, { path: '/admin' })], undecided]],
+  )
+})
+
+describe('the error page', () => {
+  const pages = [service('shop/api'), app('shop/errors'), front({ 'default-backend': 'errors' })]
+  const connection = scenario({
+    connections: [{ to: url, credentials: ['all'], expect: { backend: 'svc/shop/errors' } }],
+  })
+  itGives(
+    [matcher('toServe', url, 'svc/shop/errors'), request({ backend: 'shop/errors' }), connection],
+    [
+      ['may not answer for unknown Pods', pages, undecided],
+      ['answers for a workload without replicas', [pages, workload('shop/api', { replicas: 0 })], true],
+    ],
+  )
+  const idle = [service('shop/api'), workload('shop/api', { replicas: 0 }), front({ 'default-backend': 'errors' })]
+  itGives(
+    [matcher('toServe', url, 'svc/shop/errors'), matcher('toReach', '', url)],
+    [['may answer if its own Pods are unknown', [idle, service('shop/errors')], undecided]],
+  )
+})
+
+describe('the backend of a connection', () => {
+  const files = { 'k8s/edge/service.yaml': yamlOf(service('shop/other')) }
+  itGives(
+    [scenario({ connections: [{ to: url, expect: { backend: 'svc/shop/api' } }] })],
+    [
+      [
+        'is undecided if a subdirectory may lift its denial',
+        [api, front(), admitting('shop/api', '192.0.2.0/24')],
+        undecided,
+        { files },
+      ],
+      [
+        'is undecided if the API server rejects the Ingress',
+        [api, front({}, { tls: [{ hosts: ['A_B'] }] })],
+        undecided,
+      ],
+      [
+        'is decided if the invalid value is a placeholder',
+        [api, front({}, { tls: [{ hosts: ['$HOST'] }] })],
+        true,
+        { manifests: ['k8s/all.yaml'] },
+      ],
+    ],
+  )
+})
+
+describe('the name of a Service', () => {
+  const [resolves, reaches] = [query({ answerCount: 1 }), matcher('toReach', web, 'http://api/')]
+  const isKept = (objects) => diff(yamlOf([api, corefile()]), yamlOf(objects)).cut.length === 0
+  itGives(
+    [resolves, reaches, matcher('toAnswer', `${name} A`, 'svc/shop/api'), isKept],
+    [
+      ['is lost behind hosts', [api, corefile(hostsBlock())], false],
+      ['is lost behind imported hosts', [api, importedCorefile(hostsBlock())], false],
+      ['resolves with fallthrough', [api, corefile(hostsBlock('fallthrough'))], true],
+      ['resolves on another port', [api, corefile('', 5353)], true],
+      [
+        'resolves beside autopath, rewrite and template',
+        [api, corefile('autopath @kubernetes\nrewrite name a.test b.test\ntemplate ANY AAAA {\nrcode NOERROR\n}')],
+        true,
+      ],
+      [
+        'resolves beside files that are missing',
+        [
+          api,
+          corefile('import custom/*.override\nfile /zones/db.lan lan\nhosts /etc/coredns/NodeHosts {\nfallthrough\n}'),
+        ],
+        true,
+      ],
+      ['resolves beside an imported plugin that is unsupported', [api, importedCorefile('etcd lan')], true],
+    ],
+  )
+  itGives(
+    [resolves, reaches],
+    [
+      ['is lost with a syntax error', [api, corefile('rewrite name shop.test')], false],
+      [
+        'is lost with a syntax error beside an unsupported plugin',
+        [api, corefile('etcd lan\nrewrite name shop.test')],
+        false,
+      ],
+      ['is lost with an unclosed block', [api, corefile('hosts {')], false],
+      ['resolves beside an unsupported plugin', [api, corefile('etcd lan')], true],
+      ['resolves beside an unset variable', [api, corefile('forward lan {$UPSTREAM}')], true],
+      ['resolves beside a missing import', [api, corefile('import extra.conf')], true],
+      ['resolves for Pods behind an acl', [api, corefile('acl {\nallow net 10.0.0.0/8\nblock\n}')], true],
+    ],
+  )
+  const deletion = {
+    delete: [{ kind: 'Service', namespace: 'shop', name: 'api' }],
+    queries: [{ q: `${name} A`, expect: { rcode: 'NXDOMAIN' } }],
+  }
+  itGives(
+    [resolves],
+    [
+      [
+        "resolves with the scenario's own Corefile",
+        [api, corefile(hostsBlock())],
+        true,
+        { corefile: '. {\nkubernetes cluster.local\n}' },
+      ],
+      ['leaves the cache after a step', [api, corefile()], true, { steps: [deletion] }],
+    ],
+  )
+  it.each([
+    [30, true],
+    [5, true],
+    [60, false],
+  ])('with ttl 30, has the TTL %i: %s', async (ttl, answer) => {
+    expect(await query({ answer: [`${name} ${ttl} IN A {{service/shop/api}}`] })([api, corefile()])).toBe(answer)
+  })
+  it('is cut in files that have only the Corefile', () => {
+    expect(diff([corefile()], [corefile(hostsBlock())]).cut).toMatchObject([{ subject: 'Service default/kubernetes' }])
+  })
+})
+
+describe('a denial', () => {
+  const checks = [scenario({ isolated: [{ to: 'svc/shop/api' }] }), request({ status: 404 })]
+  const files = { 'k8s/edge/ingress.yaml': yamlOf(front()) }
+  itGives(
+    [...checks, scenario({ connections: [{ to: 'svc/shop/api:80', expect: { verdict: 'fails' } }] })],
+    [
+      ['is undecided beside an Ingress in a subdirectory', api, undecided, { files }],
+      ['fails if the subdirectory is listed', api, false, { files, manifests: ['k8s', 'k8s/edge'] }],
+      [
+        'holds beside other objects in a subdirectory',
+        api,
+        true,
+        { files: { 'k8s/more/a.yaml': yamlOf(configMap('shop/a', {})) } },
+      ],
+    ],
+  )
+  itGives(checks, [
+    [
+      'is undecided beside a template, despite inline objects',
+      [api, ingress('shop/api', '$HOST')],
+      undecided,
+      { cluster: [workload('shop/job')] },
+    ],
+  ])
+})
+
+describe('a connection to a Service', () => {
+  const invalid = { externalTrafficPolicy: 'Local' }
+  itGives(
+    [
+      scenario({ connections: [{ from: web, to: 'http://api/', expect: { verdict: 'reaches' } }] }),
+      query({ answerCount: 1 }),
+    ],
+    [
+      ['is undecided if the API server rejects it', app('shop/api', invalid), undecided],
+      ['is decided if it rejects another', [api, app('shop/other', invalid)], true],
+      ['is decided beside a subdirectory', api, true, { files: { 'k8s/edge/ingress.yaml': yamlOf(front()) } }],
+    ],
+  )
+  itGives(
+    [matcher('toReach', '192.168.1.20', 'svc/shop/api:80')],
+    [
+      [
+        'fails from a private address outside the source ranges',
+        balanced({ loadBalancerSourceRanges: ['10.8.0.0/16'] }),
+        false,
+      ],
+      ['works from one inside them', balanced({ loadBalancerSourceRanges: ['192.168.0.0/16'] }), true],
+      ['fails from outside the Pod CIDR to a cluster IP', api, false, { podCidr: '10.244.0.0/16' }],
+      ['works from a node there', [api, node('one', '192.168.1.20')], true, { podCidr: '10.244.0.0/16' }],
+      [
+        'works from there to an internal load balancer',
+        balanced({ loadBalancerClass: 'example.org/internal' }),
+        true,
+        { podCidr: '10.244.0.0/16' },
+      ],
+    ],
+  )
+  const dualStack = (...ranges) => balanced({ ipFamilyPolicy: 'RequireDualStack', loadBalancerSourceRanges: ranges })
+  itGives(
+    [matcher('toReach', '2001:db8:1::7', 'svc/shop/api:80')],
+    [
+      ['works over IPv6 if only IPv4 has source ranges', dualStack('198.51.100.0/24'), true],
+      ['fails outside the IPv6 ranges', dualStack('2001:db8:2::/48'), false],
+    ],
+  )
+  it.each([
+    [80, false],
+    [8080, true],
+  ])('that is headless, on port %i: %s', async (port, answer) => {
+    const objects = [workload('shop/web'), app('shop/api', { clusterIP: 'None' })]
+    expect(await matcher('toReach', web, `svc/shop/api:${port}`)(objects)).toBe(answer)
+  })
+})
+
+describe('isolation by an ipBlock', () => {
+  itGives(
+    [scenario({ isolated: [{ from: '203.0.113.9', to: 'svc/shop/api' }] })],
+    [
+      ['is undecided if it may contain the nodes', [balanced(), admitting('shop/api', '172.31.0.0/16')], undecided],
+      [
+        'holds if the Nodes are outside it',
+        [balanced(), admitting('shop/api', '172.31.0.0/16'), node('one', '10.0.0.1')],
+        true,
+      ],
+      [
+        "is undecided behind a cloud's controller",
+        [api, front({}, { ingressClassName: 'gce' }), admitting('shop/api', '35.191.0.0/16')],
+        undecided,
+      ],
+      ['holds behind ingress-nginx', [api, front(), admitting('shop/api', '35.191.0.0/16')], true],
+      ['is undecided if the API server rejects it', [balanced(), admitting('shop/api', '198.51.100.7')], undecided],
+    ],
+  )
+})
+
+describe('a drop under a Local policy', () => {
+  const local = (settings) => [
+    workload('shop/api', settings),
+    service('shop/api', { type: 'LoadBalancer', externalTrafficPolicy: 'Local', externalIPs: ['192.0.2.7'] }),
+  ]
+  const flow = { from: { kind: 'external', ip: '203.0.113.9' }, to: { ip: '192.0.2.7', port: 80, protocol: 'TCP' } }
+  const flows = scenario({ config: { nodeName: 'one' }, flows: [{ ...flow, expect: { verdict: 'drop' } }] })
+  itGives(
+    [flows, matcher('toDeliver', '203.0.113.9', '192.0.2.7:80', 'dropped')],
+    [
+      ['is undecided for a Deployment', local(), undecided],
+      [
+        'is undecided for a DaemonSet of some nodes',
+        local({ kind: 'DaemonSet', pod: { nodeSelector: { pool: 'edge' } } }),
+        undecided,
+      ],
+      ['does not happen to a DaemonSet of all nodes', local({ kind: 'DaemonSet' }), false],
+      ['happens if the Pods run elsewhere', local({ pod: { nodeName: 'two' } }), true],
+    ],
+  )
+})
