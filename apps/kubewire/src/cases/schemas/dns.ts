@@ -1,5 +1,5 @@
 // The schema of DNS scenario files (`queries`), which `kubewire test` validates against.
-// test/conformance/cases/dns/README.md describes the keys.
+// docs/reference/scenarios.md and test/conformance/cases/dns/README.md describe the keys.
 //
 // The schema accepts several spellings of a value. An "empty" value is null, `''`, `[]` or `{}`, and a "blank" is an
 // empty value, `false` or `0`. `lenientMapping(required, optional)` drops an optional key whose value is blank and

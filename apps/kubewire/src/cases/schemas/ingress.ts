@@ -6,7 +6,7 @@
 //       - { host: shop.example.org, path: /tea, expect: { status: 200, backend: tea } }
 //
 // The project's conformance suite runs the same format against a real controller, and its
-// test/conformance/cases/ingress/README.md describes every key.
+// docs/reference/scenarios.md and test/conformance/cases/ingress/README.md describe the keys.
 //
 // `mapping` and `lenientMapping` take the required keys, and then the optional ones. An optional key whose value is
 // null counts as absent, unless `rejectsNull` is set. `lenientMapping` also drops an optional key whose value is

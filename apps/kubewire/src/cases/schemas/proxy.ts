@@ -5,7 +5,7 @@
 //     to: { ip: 10.96.0.20, port: 80, protocol: TCP }
 //     expect: { dnat: ['10.244.1.7:8080'], masquerade: false }
 //
-// test/conformance/cases/proxy/README.md describes every key.
+// docs/reference/scenarios.md and test/conformance/cases/proxy/README.md describe the keys.
 //
 // `mapping` and `lenientMapping` take the required keys, and then the optional ones. An optional key whose value is
 // null counts as absent, unless `rejectsNull` is set. `lenientMapping` also drops an optional key whose value is
