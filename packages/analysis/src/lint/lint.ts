@@ -21,6 +21,7 @@ import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { coverageNotes, type PartCoverage, summaryNote } from './lint-notes.ts'
 import type { LintRule } from './lint-rule.ts'
+import { withoutPlaceholderSecrets } from './placeholder-secrets.ts'
 import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
 import { isFailing, runLint } from './run-lint.ts'
@@ -133,22 +134,27 @@ interface PartResult extends PartCoverage {
  * ingress-nginx and Kubewire's own ingress-ts. The remaining Ingresses get only the `anyClassRules`.
  */
 function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions): PartResult {
+  const runOptions = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
+  const translated = runOptions.isComplete ? input : withoutPlaceholderSecrets(input)
   // `watchWithoutClass` is forced on, so that Ingresses without a class are checked too. The rule `ingress-of-nobody`
   // reports that they may not be served. It is skipped if the user has set that option, because they are served then.
-  const controllers = resolveCluster(input, {
+  const controllers = resolveCluster(translated, {
     ...options,
     ingress: { ...options.ingress, watchWithoutClass: true },
   }).controllers()
   const [main] = controllers
   const enabledRules = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
-  const runOptions = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
-  const snapshots = controllers.map(registerControllerSnapshot)
+  const snapshots = controllers.map((controller) => registerControllerSnapshot(controller, input))
   const otherIngresses = main.ignoredIngresses.filter(
     ({ metadata }) => !snapshots.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )
   const findings = snapshots.flatMap((snapshot) => runLint({ ...input, snapshot }, enabledRules, runOptions))
   if (otherIngresses.length > 0) {
-    const snapshot = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
+    const snapshot = {
+      ...main.snapshot,
+      secrets: input.snapshot.secrets,
+      ingresses: snapshotOf(otherIngresses).ingresses,
+    }
     // The rules look the snapshot up in this set, and then do not assume the behaviour of ingress-nginx.
     otherControllerSnapshots.add(snapshot)
     const generalRules = enabledRules.filter(({ id }) => anyClassRules.includes(id))
@@ -175,10 +181,15 @@ function otherGateways({ snapshot, translation }: InferredController): readonly 
  * Returns a snapshot with only this controller's Ingresses. It also registers the controller's translation (its model
  * of the cluster), which the rules look up by that snapshot.
  */
-function registerControllerSnapshot({ snapshot, translation, ignoredIngresses }: InferredController): ClusterSnapshot {
+function registerControllerSnapshot(
+  { snapshot, translation, ignoredIngresses }: InferredController,
+  input: Input,
+): ClusterSnapshot {
   const ignored = new Set(ignoredIngresses)
   const view = {
     ...snapshot,
+    // The translation may lack those with placeholders.
+    secrets: input.snapshot.secrets,
     ingresses: snapshotOf([...snapshot.ingresses].filter((one) => !ignored.has(one))).ingresses,
   }
   setTranslation(view, translation)

@@ -21,10 +21,10 @@ YnfIlbtDj4ImZqt1BJIHApdQLNMpen7/mhjGik6gm3OwkQ==
 -----END CERTIFICATE-----
 `
 
-function findings(certificate, more = {}, annotations = {}) {
+function findings(certificate, annotations = {}) {
   const metadata = { namespace: 'shop', name: 'site' }
   const objects = [
-    { apiVersion: 'v1', kind: 'Secret', metadata, data: { 'tls.crt': certificate, 'tls.key': btoa(pem.key) }, ...more },
+    { apiVersion: 'v1', kind: 'Secret', metadata, data: { 'tls.crt': certificate, 'tls.key': btoa(pem.key) } },
     {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'Ingress',
@@ -33,7 +33,7 @@ function findings(certificate, more = {}, annotations = {}) {
     },
   ]
   const text = objects.map((object) => JSON.stringify(object)).join('\n---\n')
-  return lint(text, { only: ['tls-certificate-unusable'] }).findings.map(({ message }) => message)
+  return lint(text, { only: ['tls-certificate-unusable', 'tls-secret-missing'] }).findings.map(({ message }) => message)
 }
 
 it.each([
@@ -47,11 +47,12 @@ it.each([
 it.each([
   ['CRLF and comments', btoa(`${leaf}# issuer\n${leaf}`.replaceAll('\n', '\r\n'))],
   ['a placeholder for the issuers', btoa(`${leaf}<issuers>\n`)],
-  ['a value that SOPS has encrypted', 'ENC[AES256_GCM,data:AAAA,type:str]', { sops: {} }],
+  ['an encrypted value', 'ENC[AES256_GCM,data:AAAA,type:str]'],
+  ['a variable', '$TLS_CRT'],
+  ['a reference to a vault', btoa('<path:shop#crt>')],
   [
     'a small key at a lower security level',
     btoa(leaf + smallIssuer),
-    {},
     { 'nginx.ingress.kubernetes.io/ssl-ciphers': 'DEFAULT@SECLEVEL=1' },
   ],
 ])('accepts %s', (_name, ...args) => {

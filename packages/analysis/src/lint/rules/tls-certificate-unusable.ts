@@ -15,7 +15,7 @@ export const tlsCertificateUnusable: LintRule = {
     'signed with SHA-1, unless `ssl-ciphers` lowers `@SECLEVEL`. ' +
     'The private key must match the certificate, and the certificate must cover the host. A wildcard covers one ' +
     'label; the common name is used only if there are no subject alternative names. Otherwise the controller logs ' +
-    'a warning and serves the default certificate.',
+    'a warning and serves the default certificate. A placeholder such as `$TLS_CRT` is skipped, except with `--complete`.',
   example: `apiVersion: v1
 kind: Secret
 metadata: {name: shop-tls, namespace: shop}

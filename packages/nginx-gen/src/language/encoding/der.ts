@@ -9,7 +9,7 @@ export interface DerElement {
 }
 
 /** Parses consecutive DER elements. Throws a RangeError if one is truncated or has an unsupported length encoding. */
-export function readElements(bytes: Uint8Array): DerElement[] {
+function readElements(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = []
   for (let offset = 0; offset < bytes.length; ) {
     const { start, end } = readHeader(bytes, offset)
