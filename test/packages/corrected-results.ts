@@ -44,6 +44,16 @@ const routesSnapshotChanges: Direction = {
 const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
 
 const before060 = ['a60a79a9', '5ae877ea', 'b5726832', 'e573e0ea', '9fbab0ca']
+const through060 = [...before060, '96e21053']
+
+const ingressIsServed: readonly Direction[] = [
+  { subjects: ['loadCluster'], asked: 'GET', wrong: ['403', '404'], right: byItsRules },
+  { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['fails', 'throws'], right: ['passes'] },
+  { subjects: ['loadCluster'], asked: 'toServe', wrong: ['passes', 'fails', 'throws'], right: ['passes', 'fails'] },
+  { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes', 'throws'], right: ['fails'] },
+  { ...routesSnapshotChanges, asked: 'nginxConfig()' },
+  routesSnapshotChanges,
+]
 
 export const correctedKinds: readonly CorrectedKind[] = [
   {
@@ -256,6 +266,45 @@ export const correctedKinds: readonly CorrectedKind[] = [
     directions: [deletionFailsTheGate],
     reason:
       'The rule of another class is served at another address, so it cannot take over. 0.2.0 counted that as cut.',
+  },
+  {
+    name: "a headless Service's `targetPort`",
+    wrongIn: through060,
+    withoutTrigger: triggers.withoutHeadlessTargetPorts,
+    directions: [{ subjects: ['loadCluster'], asked: 'toReach', wrong: ['passes'], right: ['fails'] }],
+    reason: 'Its name resolves to the Pods, and kube-proxy has no rule that maps the port.',
+  },
+  {
+    name: 'an error page of `default-backend`',
+    wrongIn: through060,
+    withoutTrigger: triggers.withoutDefaultBackendAnnotation,
+    directions: [{ subjects: ['loadCluster'], asked: 'toReach http', wrong: ['passes'], right: ['fails'] }],
+    reason: 'The page answers only because the selector of the application matches no Pod.',
+  },
+  {
+    name: "a Corefile's imports",
+    wrongIn: through060,
+    withoutTrigger: triggers.withoutCorefileImports,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toAnswer', wrong: ['passes'], right: ['fails'] },
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['passes'], right: ['fails'] },
+    ],
+    reason: 'CoreDNS runs the plugins of imported files.',
+  },
+  {
+    name: 'a second ingress controller',
+    wrongIn: through060,
+    withoutTrigger: triggers.withoutSecondController,
+    directions: ingressIsServed,
+    reason:
+      'An IngressClass selects its controller by --controller-class, and each controller reads only its own ConfigMap.',
+  },
+  {
+    name: "the controller's version",
+    wrongIn: through060,
+    withoutTrigger: triggers.withoutIngressNginxImage,
+    directions: ingressIsServed,
+    reason: 'ingress-nginx accepts Lua in snippets, and before 1.12 annotations of every risk.',
   },
 ]
 

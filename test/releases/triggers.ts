@@ -197,3 +197,29 @@ export function withoutCorrectedDirectives(object: Fields): Fields {
     return key.endsWith('/mirror-target')
   })
 }
+
+export function withoutHeadlessTargetPorts(object: Fields): Fields {
+  const isHeadless = textAt(object, 'spec.clusterIP') === 'None'
+  return isHeadless ? withoutEntries(object, 'spec.ports', (key) => key === 'targetPort') : object
+}
+
+export function withoutDefaultBackendAnnotation(object: Fields): Fields {
+  return withoutEntries(object, 'metadata.annotations', (key) => key.endsWith('/default-backend'))
+}
+
+export function withoutCorefileImports(object: Fields): Fields | undefined {
+  return textAt(object, 'metadata.name') === 'coredns-custom' ? undefined : object
+}
+
+export function withoutSecondController(object: Fields): Fields | undefined {
+  const args = valuesAt(object, 'spec.template.spec.containers.args')
+  return args.some((arg) => /^--controller-class=(?!k8s\.io\/ingress-nginx$)/.test(String(arg))) ? undefined : object
+}
+
+export function withoutIngressNginxImage(object: Fields): Fields {
+  return withoutEntries(
+    object,
+    'spec.template.spec.containers',
+    (key, value) => key === 'image' && String(value).includes('ingress-nginx/controller'),
+  )
+}
