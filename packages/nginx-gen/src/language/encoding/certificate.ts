@@ -41,13 +41,14 @@ const oids = {
   ed25519: '1.3.101.112',
 }
 
-/** Returns the DER contents of the PEM blocks whose label matches `label`, in order. */
-export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
+/** Returns the DER content of the first decodable PEM block whose label matches `label`. */
+export function firstPemBlock(pem: string, label: RegExp): Uint8Array | undefined {
   const blocks = pem.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\s]+?)-----END \1-----/g)
-  return [...blocks]
-    .filter(([, name = '']) => label.test(name))
-    .map(([, , body = '']) => decodeBase64Bytes(body))
-    .filter((bytes) => bytes !== undefined)
+  for (const [, name = '', body] of blocks) {
+    const der = label.test(name) ? decodeBase64Bytes(body) : undefined
+    if (der !== undefined) return der
+  }
+  return undefined
 }
 
 /**
@@ -104,7 +105,7 @@ export function algorithmOid(algorithmIdentifier: DerElement | undefined): strin
 
 /** Returns the `signedFieldsOf` the first certificate. */
 export function certificateFields(pem: string): DerElement[] {
-  const [certificate] = pemBlocks(pem, /^(?:X509 |TRUSTED )?CERTIFICATE$/)
+  const certificate = firstPemBlock(pem, /^(?:X509 |TRUSTED )?CERTIFICATE$/)
   if (certificate === undefined) throw new RangeError('no certificate')
   return signedFieldsOf(certificate)
 }

@@ -7,8 +7,8 @@ import {
   algorithmOid,
   certificateFields,
   firstElementFields,
+  firstPemBlock,
   hex,
-  pemBlocks,
   publicKeyInfo,
   tags,
 } from './certificate.ts'
@@ -21,7 +21,7 @@ import { childrenOf, type DerElement } from './der.ts'
  */
 export function keyMatches(certificatePem: string, keyPem: string): boolean {
   try {
-    const [key] = pemBlocks(keyPem, /PRIVATE KEY$/)
+    const key = firstPemBlock(keyPem, /PRIVATE KEY$/)
     if (key === undefined || /ENCRYPTED/.test(keyPem)) return false
     const [certificateAlgorithm, publicKey] = childrenOf(publicKeyInfo(certificateFields(certificatePem)))
     const fields = firstElementFields(key)

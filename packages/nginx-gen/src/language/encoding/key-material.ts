@@ -83,8 +83,10 @@ export function whyDhParametersUnloadable(pem: string, securityLevel: number): s
 
 function isComplete({ der, hasHeader }: PemBlock): boolean {
   try {
-    childrenOf(readFirstElement(der))
-    return !hasHeader
+    const element = readFirstElement(der)
+    // This throws if a field is cut off.
+    childrenOf(element)
+    return element?.tag === tags.sequence && !hasHeader
   } catch {
     return false
   }
