@@ -13,6 +13,7 @@ import {
 import { collectionOf } from '../control/quarantine/collection-of.ts'
 import { type DynamicData, externalNames } from '../generate/shared-memory/backends.ts'
 import type { DataChange, NginxState } from '../generate/shared-memory/changes.ts'
+import { acmeChallengePath } from '../read/claims/claims.ts'
 import { type Backend, backendLabel, defaultBackendName } from '../read/model/backend.ts'
 import { catchAllHost, type Server } from '../read/model/server.ts'
 
@@ -61,6 +62,8 @@ export function planAddition(running: StateWithProblems, added: StateWithProblem
   if (added.classes.some((name) => !running.rendered.includes(name))) return undefined
   // This fast path does not handle www redirects, stream snippets or ExternalName Services.
   if (model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length > 0) return undefined
+  // An ACME solver's server depends on the wildcards and aliases of other Ingresses.
+  if ([...model.servers, ...running.model.servers].some(hasChallengePath)) return undefined
   // Each new host must be `routed`: served from the routing table, without a `server` block.
   if (!model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running))) return undefined
   if (!model.backends.every((backend) => canAddBackend(backend, running, data))) return undefined
@@ -72,6 +75,10 @@ export function planAddition(running: StateWithProblems, added: StateWithProblem
     certificates: newEntriesOf('certificates'),
     routes: newEntriesOf('routes'),
   }
+}
+
+function hasChallengePath({ locations }: Server): boolean {
+  return locations.some(({ route }) => acmeChallengePath.test(route.rulePath))
 }
 
 /** Reports whether a host can be added without affecting a host that nginx already serves. */

@@ -12,8 +12,7 @@ export const canaryWithoutMain: LintRule = {
   summary: 'a canary Ingress has no matching main Ingress',
   docs:
     'A canary Ingress needs a non-canary Ingress with the same host, path and `pathType`, and a different ' +
-    'Service. If a canary is the first to use a Service port, paths of newer non-canary Ingresses that use that ' +
-    'port are not served either. Give the canary its own Service.',
+    'Service on at least one path. Its other paths may repeat those of the main Ingress, and then have no effect.',
   example:
     exampleService('tea-next') +
     exampleIngress({

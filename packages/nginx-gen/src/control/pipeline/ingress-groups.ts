@@ -7,6 +7,8 @@
 // - The backend is "modified": it is used by a group in which any Ingress has an annotation that changes backends,
 //   such as a canary, cookie affinity or `default-backend`.
 //
+// An ACME solver Ingress is also in the group of each wildcard, regex alias or catch-all that may match its host.
+//
 // A backend's name has the form `NAMESPACE-SERVICE-PORT`. An Ingress's key is its `namespace/name`, and its `features`
 // are its parsed annotations.
 
@@ -15,8 +17,10 @@ import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { errorHandling, substituteBackendPrefix } from '../../read/annotations/default-backend.ts'
 import { builtInFamilies } from '../../read/annotations/registry.ts'
 import { listHostClaims } from '../../read/claims/claims.ts'
+import { aliasPatterns, ingressHostPattern, mayOverlap } from '../../read/claims/name-pattern.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
+import { isSolverIngress } from '../../read/translate/solver-ingress.ts'
 
 /** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */
 export class IngressGroups {
@@ -28,6 +32,10 @@ export class IngressGroups {
   readonly #members = new Map<string, readonly string[]>()
   /** The keys of the Ingresses that use each host name. An Ingress is listed once for each use. */
   readonly #ingressesByHost = new Map<string, string[]>()
+  /** The part of `#ingressesByHost` whose names are not exact. */
+  readonly #ingressesByPattern = new Map<string, string[]>()
+  /** The part of `#ingressesByHost` that is solver Ingresses. */
+  readonly #solversByHost = new Map<string, string[]>()
   /** For each backend name, the Services that map to it, each with the Ingresses that use it. */
   readonly #ingressesByBackend = new Map<string, Map<string, string[]>>()
   /** For each backend name, the group that modifies that backend. */
@@ -130,6 +138,7 @@ export class IngressGroups {
         if (followedHosts.has(host)) continue
         followedHosts.add(host)
         absorb(this.#ingressesByHost.get(host))
+        absorb(this.#linkedBySolvers(host))
       }
       const newBackends = backendsOf(parsed).flatMap(({ name }) => (followedBackends.has(name) ? [] : name))
       for (const name of newBackends) unfollowedBackends.add(name)
@@ -151,6 +160,14 @@ export class IngressGroups {
     this.#members.set(group, [...members])
   }
 
+  /** Returns the solvers under a pattern, or the Ingresses with a pattern above a solver's host. */
+  #linkedBySolvers(name: string): readonly string[] {
+    if (this.#ingressesByPattern.has(name))
+      return [...this.#solversByHost].flatMap(([host, keys]) => (mayCover(name, host) ? keys : []))
+    if (!this.#solversByHost.has(name)) return []
+    return [...this.#ingressesByPattern].flatMap(([pattern, keys]) => (mayCover(pattern, name) ? keys : []))
+  }
+
   #replace(key: string, parsed: ParsedIngress | undefined): void {
     const before = this.#parsedIngresses.get(key)
     if (before !== undefined) this.#updateIndexes(before, (lists, name) => removeKey(lists, name, key))
@@ -162,7 +179,11 @@ export class IngressGroups {
 
   /** Calls `change`, which adds or removes the Ingress's key, for the list of each host and backend that it uses. */
   #updateIndexes(parsed: ParsedIngress, change: (lists: Map<string, string[]>, name: string) => void): void {
-    for (const host of this.hostsOf(parsed)) change(this.#ingressesByHost, host)
+    for (const host of this.hostsOf(parsed)) {
+      change(this.#ingressesByHost, host)
+      if (aliasPatterns(host).some(({ match }) => match !== 'exact')) change(this.#ingressesByPattern, host)
+      else if (isSolverIngress(parsed)) change(this.#solversByHost, host)
+    }
     for (const { name, service } of backendsOf(parsed)) {
       const byService = this.#ingressesByBackend.get(name) ?? new Map<string, string[]>()
       change(byService, service)
@@ -170,6 +191,11 @@ export class IngressGroups {
       else this.#ingressesByBackend.set(name, byService)
     }
   }
+}
+
+/** Reads `*.` as in an alias, where it matches more than in a rule. */
+function mayCover(pattern: string, host: string): boolean {
+  return aliasPatterns(pattern).some((one) => one.match === 'unclaimed' || mayOverlap(one, ingressHostPattern(host)))
 }
 
 function addKey(lists: Map<string, string[]>, name: string, key: string): void {

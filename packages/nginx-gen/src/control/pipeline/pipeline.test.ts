@@ -240,6 +240,19 @@ const scenarios = {
     simpleIngress('b', {}, { host: 'r.routes.example' }),
     gone(simpleIngress('b')),
   ],
+  ...Object.fromEntries(
+    Object.entries({
+      'a wildcard host': simpleIngress('b', {}, { host: '*.routes.example' }),
+      'an alias': simpleIngress('b', { 'server-alias': 'r.routes.example' }),
+      'a wildcard alias': simpleIngress('b', { 'server-alias': '*.example' }),
+      'a www redirect': simpleIngress('b', { 'from-to-www-redirect': 'true' }, { host: 'www.r.routes.example' }),
+      'the catch-all': simpleIngress('b', {}, { host: '' }),
+    }).map(([name, site]) => {
+      const solver = simpleIngress('a', {}, { host: 'r.routes.example', path: '/.well-known/acme-challenge/x' })
+      const steps = [site, solver, httpRoute('r'), gone(httpRoute('r')), gone(site), site, gone(solver)]
+      return [`an ACME solver Ingress comes and goes beside ${name}`, steps]
+    }),
+  ),
   "a Gateway's parameters change under its routes": [
     [withParameters, configMap('shop/own', { 'auth-url': 'http://a.example/' }), httpRoute('r', guarded)],
     configMap('shop/parameters', { 'auth-type': 'basic', 'auth-secret': 'users', 'use-gzip': 'true' }),

@@ -23,7 +23,13 @@ import {
 } from '../../read/annotations/error-pages.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import { defaultBackendName } from '../../read/model/backend.ts'
-import { type ClientAuth, catchAllHost, type Server, type WwwRedirect } from '../../read/model/server.ts'
+import {
+  type ClientAuth,
+  catchAllHost,
+  type Server,
+  type WwwRedirect,
+  wwwRedirectTarget,
+} from '../../read/model/server.ts'
 import { renderListeners } from './listeners.ts'
 import { renderLocation } from './location.ts'
 import { type RenderedServer, type RenderModel, renderDefaultBodyLimit, uniqueNodes } from './render-model.ts'
@@ -71,7 +77,7 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
  */
 export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel): ConfigNode {
   const { model } = render
-  const target = interpolated(`$pass_access_scheme://${to}:$pass_server_port$slashless_uri`)
+  const target = interpolated(wwwRedirectTarget(to))
   return block(
     'server',
     [],

@@ -84,6 +84,11 @@ export interface WwwRedirect {
   readonly certificate: string | undefined
 }
 
+/** Returns the URL of a www redirect to `host`, with nginx variables. */
+export function wwwRedirectTarget(host: string): string {
+  return `$pass_access_scheme://${host}:$pass_server_port$slashless_uri`
+}
+
 /** A host name, or a pattern that matches several. */
 export interface ServerNamePattern {
   /**

@@ -9,9 +9,52 @@ import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
-import { hostOf, ingressBackendName, type LocationDraft, normalizePath } from './rule-parts.ts'
+import { defaultBackendField, type HostPath, type LocationDraft } from './rule-parts.ts'
 
 const noMainPathMessage = 'expected an ordinary Ingress with the same host, path and path type, found none'
+
+/**
+ * Removes from each canary the paths and the default backend that repeat those of a main Ingress. Flagger and Argo
+ * Rollouts copy them all, and rename only the Service that they release. A canary that renames none gets a warning.
+ */
+export function withoutCopiedPaths(ingresses: readonly ParsedIngress[], problems: Problem[]): readonly ParsedIngress[] {
+  if (!ingresses.some((parsed) => parsed.isCanary)) return ingresses
+  const mainKeys = new Set(
+    ingresses.flatMap((parsed) =>
+      parsed.isCanary ? [] : [...parsed.paths.map(pathKey), ...defaultBackendKeys(parsed)],
+    ),
+  )
+  return ingresses.map((parsed) => {
+    if (!parsed.isCanary) return parsed
+    const paths = parsed.paths.filter((path) => !mainKeys.has(pathKey(path)))
+    const copiesDefault = defaultBackendKeys(parsed).some((key) => mainKeys.has(key))
+    if (paths.length === parsed.paths.length && !copiesDefault) return parsed
+    const backendRefs = parsed.backendRefs.flatMap((reference) => {
+      if (reference.field === defaultBackendField && !copiesDefault) return reference
+      const user = paths.find(({ location }) => location.backend === (reference.name ?? ''))
+      return user === undefined ? [] : { ...reference, field: `${user.location.field}.backend` }
+    })
+    if (backendRefs.length === 0) {
+      const field = parsed.paths[0]?.location.field ?? defaultBackendField
+      problems.push(unattachedProblem(parsed, field, 'the canary names only the backends of its main Ingress'))
+    }
+    return { ...parsed, paths, backendRefs }
+  })
+}
+
+function pathKey({ host, location }: HostPath): string {
+  return `${host} ${location.backend} ${location.pathType} ${location.path}`
+}
+
+function defaultBackendKeys(parsed: ParsedIngress): readonly string[] {
+  const name = defaultBackendOf(parsed)
+  const hosts = parsed.hosts.length === 0 ? [catchAllHost] : parsed.hosts
+  return name === undefined ? [] : hosts.map((host) => `${host} ${name}`)
+}
+
+function defaultBackendOf({ backendRefs }: ParsedIngress): string | undefined {
+  return backendRefs.find(({ field }) => field === defaultBackendField)?.name
+}
 
 /**
  * Attaches every canary Ingress in `ingresses`, which must be sorted oldest first, and removes the canary backends
@@ -62,22 +105,18 @@ interface CanaryPath {
 }
 
 function* canaryPaths(parsed: ParsedIngress, servers: ReadonlyMap<string, ServerDraft>): Iterable<CanaryPath> {
-  const { spec } = parsed.ingress
   // The default backend of a canary applies to every location of the catch-all server.
-  const defaultBackend = ingressBackendName(parsed, spec?.defaultBackend)
+  const defaultBackend = defaultBackendOf(parsed)
   if (defaultBackend !== undefined) {
     const mainLocations = servers.get(catchAllHost)?.locations ?? []
     yield { canaryBackendName: defaultBackend, field: 'spec.defaultBackend', mainLocations }
   }
-  for (const [i, rule] of (spec?.rules ?? []).entries()) {
-    const server = servers.get(hostOf(rule))
-    for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
-      const { path, pathType } = normalizePath(rulePath)
-      const mainLocations = server?.locations.filter((other) => other.path === path && other.pathType === pathType)
-      const canaryBackendName = ingressBackendName(parsed, rulePath.backend)
-      if (canaryBackendName !== undefined)
-        yield { canaryBackendName, field: `spec.rules[${i}].http.paths[${j}]`, mainLocations }
-    }
+  for (const { host, location } of parsed.paths) {
+    const { path, pathType, backend, field } = location
+    const mainLocations = servers
+      .get(host)
+      ?.locations.filter((other) => other.path === path && other.pathType === pathType)
+    if (backend !== '') yield { canaryBackendName: backend, field, mainLocations }
   }
 }
 

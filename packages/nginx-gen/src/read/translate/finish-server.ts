@@ -11,6 +11,7 @@ import { findServicePort } from './endpoints.ts'
 import { mergeHostSettings } from './host-settings.ts'
 import { buildOrderedLocations } from './order-paths.ts'
 import { effectiveAliases, requestedAliases } from './servers.ts'
+import { isSolverIngress } from './solver-ingress.ts'
 import { type HostCertificate, selectCertificate } from './tls.ts'
 
 /** A finished server, and its certificate for `Model.tls`. */
@@ -63,7 +64,7 @@ function ignoredAliasProblems(
   const { aliasOwner, names } = requestedAliases(draft)
   if (aliasOwner === undefined) return []
   return names.flatMap((alias): readonly Problem[] => {
-    const hostOwner = drafts.get(alias)?.ingresses[0]
+    const hostOwner = drafts.get(alias)?.ingresses.find((parsed) => !isSolverIngress(parsed))
     if (hostOwner === undefined || hostOwner.namespace === aliasOwner.namespace) return []
     const path = `metadata.annotations["${options.annotationsPrefix}/server-alias"]`
     const message = `${alias} is a host of ${printRef(hostOwner.ref)}`

@@ -14,11 +14,11 @@ import { featureOf } from '../model/annotation.ts'
 import type { Backend } from '../model/backend.ts'
 import type { ExtendedOptions } from '../model/extended-options.ts'
 import type { Model } from '../model/model.ts'
-import { catchAllHost, type WwwRedirect } from '../model/server.ts'
+import { catchAllHost } from '../model/server.ts'
 import type { Certificate, ConfigFile, TlsModel } from '../model/tls.ts'
 import { withUniqueBackendNames } from './backend-identity.ts'
 import { collectBackends } from './backends.ts'
-import { attachCanaries } from './canary.ts'
+import { attachCanaries, withoutCopiedPaths } from './canary.ts'
 import { createCertificateStore } from './certificate-store.ts'
 import { attachCustomDefaultBackends } from './default-backend.ts'
 import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './drafts.ts'
@@ -27,7 +27,9 @@ import { type FinishedServer, finishServer } from './finish-server.ts'
 import { resolveGlobalSettings } from './global.ts'
 import { createIngressReader, type IngressReader } from './read-ingress.ts'
 import { buildServers } from './servers.ts'
-import { buildTlsModel, type HostCertificate } from './tls.ts'
+import { type FinishedHosts, withSolverHosts } from './solver-hosts.ts'
+import { isTakenByRules } from './solver-ingress.ts'
+import { buildTlsModel } from './tls.ts'
 
 /** The part of a translation that depends only on the flags, the main ConfigMap and the objects that they refer to. */
 export interface TranslationBase {
@@ -94,13 +96,8 @@ function withControllerDefaults(settings: Settings, data: { readonly [key: strin
 }
 
 /** The servers and www redirects that a set of Ingresses produces. */
-export interface TranslatedHosts {
+export interface TranslatedHosts extends FinishedHosts {
   readonly ingresses: readonly ParsedIngress[]
-  readonly servers: readonly FinishedServer[]
-  readonly redirects: readonly {
-    readonly redirect: WwwRedirect
-    readonly certificate: HostCertificate
-  }[]
 }
 
 /**
@@ -109,14 +106,14 @@ export interface TranslatedHosts {
  */
 export function translateHosts(
   acceptedIngresses: readonly ParsedIngress[],
-  { context, ingressReader }: TranslationBase,
+  { context, ingressReader, baseModel }: TranslationBase,
   {
     defaultBackend,
     endpointSlicesOf,
   }: { readonly defaultBackend: Backend; readonly endpointSlicesOf: EndpointSliceLookup },
   problems: Problem[],
 ): TranslatedHosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
-  const ingresses = withUniqueBackendNames(acceptedIngresses)
+  const ingresses = withoutCopiedPaths(withUniqueBackendNames(acceptedIngresses), problems)
   const backends = collectBackends(ingresses, defaultBackend, context, endpointSlicesOf, problems)
   const catchAllLocation = ingressReader(undefined)
   // A draft is a server that the next two calls may still modify.
@@ -127,7 +124,8 @@ export function translateHosts(
     .sort((a, b) => compareText(a.host, b.host))
     .map((draft) => finishServer(draft, serverDrafts, backends, context, problems))
   const redirects = buildWwwRedirects(serverDrafts, servers)
-  return { ingresses, servers: withDistinctAliases(servers, redirects), redirects, backends }
+  const hosts = { servers: withDistinctAliases(servers, redirects), redirects }
+  return { ingresses, ...withSolverHosts(hosts, serverDrafts, baseModel, context), backends }
 }
 
 /** Removes the aliases that are already the source of a www redirect, or an alias of an earlier server. */
@@ -181,7 +179,7 @@ function buildWwwRedirects(
       const from = otherWwwForm(server.host)
       return { redirect: { from, to: server.host, certificate: server.certificate }, certificate }
     })
-    .filter(({ redirect }) => !drafts.has(redirect.from))
+    .filter(({ redirect }) => !isTakenByRules(redirect.from, drafts))
 }
 
 function isExactHost(host: string): boolean {

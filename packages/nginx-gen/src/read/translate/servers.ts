@@ -16,6 +16,7 @@ import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { assignCatchAllBackend, defaultRootLocation } from './root-location.ts'
 import { ingressBackendName, type LocationDraft } from './rule-parts.ts'
+import { isSolverIngress, isTakenByRules } from './solver-ingress.ts'
 
 /**
  * Builds the servers by host, as mutable drafts. The catch-all server (`_`) receives the requests that match no host.
@@ -33,7 +34,7 @@ export function buildServers(
   const servers = new Map<string, ServerDraft>()
   servers.set(catchAllHost, newServer(catchAllHost, defaultRootLocation(placeholderIngress, undefined, backends), []))
   for (const [host, hostIngresses] of ingressesByHost(nonCanaries)) {
-    const first = hostIngresses[0] as ParsedIngress
+    const first = hostIngresses.find((parsed) => !isSolverIngress(parsed)) ?? (hostIngresses[0] as ParsedIngress)
     const ownDefaultBackend = ingressBackendName(first, first.ingress.spec?.defaultBackend)
     // Only the catch-all server exists already. It keeps its built-in `/` location.
     const root = servers.get(host)?.locations[0] ?? defaultRootLocation(first, ownDefaultBackend, backends)
@@ -63,7 +64,7 @@ function newServer(host: string, root: LocationDraft, ingresses: readonly Parsed
 
 /** Returns the aliases of a server, without those that are hosts with a server of their own. */
 export function effectiveAliases(server: ServerDraft, servers: ReadonlyMap<string, ServerDraft>): readonly string[] {
-  return requestedAliases(server).names.filter((alias) => !servers.has(alias))
+  return requestedAliases(server).names.filter((alias) => !isTakenByRules(alias, servers))
 }
 
 /** Returns the oldest Ingress of a server that has `server-alias`, and its aliases, normalized and sorted. */

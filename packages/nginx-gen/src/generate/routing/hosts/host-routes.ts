@@ -6,7 +6,7 @@
 
 import { byteLength } from '../../../language/syntax/byte-length.ts'
 import type { HostRedirect } from '../../../read/model/placed-output.ts'
-import type { Server, WwwRedirect } from '../../../read/model/server.ts'
+import { type Server, type WwwRedirect, wwwRedirectTarget } from '../../../read/model/server.ts'
 import type { RenderedSettings, RenderModel } from '../../nginx-conf/render-model.ts'
 import { acmeSolverPaths } from '../acme/solver-paths.ts'
 import type { SettingsClass } from '../classes/settings-class.ts'
@@ -69,7 +69,7 @@ export function buildRedirectEntry({ to }: WwwRedirect, status: number): WwwRedi
   return {
     kind: 'moved',
     status,
-    target: parseTemplate(`$pass_access_scheme://${to}:$pass_server_port$slashless_uri`),
+    target: parseTemplate(wwwRedirectTarget(to)),
   }
 }
 

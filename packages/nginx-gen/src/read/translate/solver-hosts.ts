@@ -1,0 +1,150 @@
+// Keeps a name served while its only rules are those of ACME solver Ingresses. nginx selects a server by name before it
+// looks at the path, so the solver's server must also do the work of the name's *provider*: the server that has the name
+// as an alias, under its wildcard or as its www redirect, or else the catch-all server.
+
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { affinity } from '../annotations/affinity.ts'
+import { backendProtocolFamily } from '../annotations/backend-protocol.ts'
+import { redirect } from '../annotations/redirect.ts'
+import { aliasPatterns, gatewayHostnamePattern, matchesHost } from '../claims/name-pattern.ts'
+import { featureOf } from '../model/annotation.ts'
+import { defaultBackendName } from '../model/backend.ts'
+import type { Model } from '../model/model.ts'
+import { catchAllHost, type WwwRedirect, wwwRedirectTarget } from '../model/server.ts'
+import type { ReadContext, ServerDraft } from './drafts.ts'
+import type { FinishedServer } from './finish-server.ts'
+import { buildOrderedLocations } from './order-paths.ts'
+import type { LocationDraft } from './rule-parts.ts'
+import { hasOnlySolvers } from './solver-ingress.ts'
+import { buildTlsModel, type HostCertificate } from './tls.ts'
+
+export interface FinishedHosts {
+  readonly servers: readonly FinishedServer[]
+  readonly redirects: readonly { readonly redirect: WwwRedirect; readonly certificate: HostCertificate }[]
+}
+
+/** In `hosts`, a solver's name may still be an alias or a redirect too. In the result, each name occurs once. */
+export function withSolverHosts(
+  hosts: FinishedHosts,
+  drafts: ReadonlyMap<string, ServerDraft>,
+  baseModel: Model,
+  context: ReadContext,
+): FinishedHosts {
+  const solvers = hosts.servers.filter(({ server }) => hasOnlySolvers(drafts.get(server.host) as ServerDraft))
+  if (solvers.length === 0) return hosts
+  const servers = new Map(hosts.servers.map((finished) => [finished.server.host, finished]))
+  const redirects = new Map(hosts.redirects.map((finished) => [finished.redirect.from, finished]))
+  const findProvider = createProviderLookup(hosts.servers, context)
+  const tls = buildTlsModel(hosts.servers, hosts.redirects, baseModel.tls.defaultCertificate)
+  for (const solver of solvers) {
+    const { host } = solver.server
+    const challenges = (drafts.get(host) as ServerDraft).locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
+    const redirectTarget = redirects.get(host)?.redirect.to
+    const provider = servers.get(redirectTarget ?? findProvider(host) ?? '')
+    if (provider === undefined) continue
+    const draft = drafts.get(provider.server.host) as ServerDraft
+    const names = [draft.host, ...provider.server.aliases]
+    const hasCertificate = (name: string): boolean => Object.hasOwn(tls.hosts, name)
+    const isCovered = hasCertificate(host) || (names.includes(wildcardOf(host)) && hasCertificate(wildcardOf(host)))
+    const certificate = isCovered ? provider.certificate : undefined
+    if (redirectTarget !== undefined) {
+      const server = { ...solver.server, certificate: isCovered ? provider.server.certificate : undefined }
+      servers.set(host, withLocations({ server, certificate }, [...challenges, redirectLocation(draft, baseModel)]))
+      redirects.delete(host)
+    } else if (dependsOnServerName(draft, provider, baseModel)) {
+      // A copy would behave differently, so the provider answers the challenge itself, on all its names.
+      draft.locations.push(...challenges)
+      servers.set(draft.host, withLocations(provider, draft.locations))
+      servers.delete(host)
+    } else {
+      servers.set(host, withLocations(copyFor(host, provider, certificate), [...challenges, ...draft.locations]))
+      const aliases = provider.server.aliases.filter((alias) => alias !== host)
+      servers.set(draft.host, { ...provider, server: { ...provider.server, aliases } })
+    }
+  }
+  return { servers: [...servers.values()], redirects: [...redirects.values()] }
+}
+
+function wildcardOf(host: string): string {
+  return host.replace(/^[^.]+/, '*')
+}
+
+/** Returns a function that gives the host of a name's provider, by nginx's order of precedence. */
+function createProviderLookup(
+  servers: readonly FinishedServer[],
+  context: ReadContext,
+): (name: string) => string | undefined {
+  const hosts = new Map(servers.map(({ server }) => [server.host, server]))
+  const aliases = servers.flatMap(({ server }) =>
+    server.aliases.flatMap(aliasPatterns).map((pattern) => ({ ...pattern, host: server.host })),
+  )
+  const ofKind = (kind: string): typeof aliases => aliases.filter(({ match }) => match === kind)
+  const exactAliases = new Map(ofKind('exact').map(({ name, host }) => [name, host]))
+  const wildcards = ['subdomains', 'prefix'].flatMap((kind) =>
+    ofKind(kind).sort((a, b) => b.name.length - a.name.length),
+  )
+  const patterns = [...wildcards, ...ofKind('regex')]
+  const hasCatchAll = hosts.get(catchAllHost)?.locations.some(({ route }) => route.ingress !== undefined)
+  return (name) => {
+    const beforeRoutes = exactAliases.get(name) ?? hosts.get(wildcardOf(name))?.host
+    if (beforeRoutes !== undefined) return beforeRoutes
+    const afterRoutes = patterns.find((one) => matchesHost(one, name))?.host ?? (hasCatchAll ? catchAllHost : undefined)
+    return afterRoutes === undefined || mayHaveRoute(name, context) ? undefined : afterRoutes
+  }
+}
+
+/** Routes are resolved after Ingresses, so this goes by their hostnames alone. */
+function mayHaveRoute(name: string, { snapshot, options }: ReadContext): boolean {
+  if (options.gateway === undefined) return false
+  const { httpRoutes, grpcRoutes, tlsRoutes }: GatewaySnapshot = snapshot
+  const routes = [httpRoutes, grpcRoutes, tlsRoutes].flatMap((ofKind) => [...(ofKind ?? [])])
+  return routes.some(({ spec }) => {
+    const hostnames = spec?.hostnames ?? []
+    return hostnames.length === 0 || hostnames.some((one) => matchesHost(gatewayHostnamePattern(one), name))
+  })
+}
+
+/** Reports whether a server may read its own name or the captures of that name, or has a snippet with more names. */
+function dependsOnServerName({ host, ingresses }: ServerDraft, { server }: FinishedServer, model: Model): boolean {
+  const { settings, global } = model
+  const features = ingresses.map((parsed) => parsed.features)
+  const texts = [settings['http-snippet'], settings['server-snippet'], settings['location-snippet'], global, features]
+  return (
+    /\b(?:server_name|subdomain|default_server)\b/.test(JSON.stringify(texts).replaceAll(/\\[nt]/g, ' ')) ||
+    server.aliases.some((alias) => alias.includes('(')) ||
+    // FastCGI has the parameter SERVER_NAME, and the catch-all server's affinity is stored under its name.
+    features.some((one) => featureOf(one, backendProtocolFamily).protocol === 'FCGI') ||
+    (host === catchAllHost && features.some((one) => featureOf(one, affinity).isOn))
+  )
+}
+
+function copyFor(host: string, { server }: FinishedServer, certificate: HostCertificate): FinishedServer {
+  // SSL passthrough applies to the names under a wildcard host, but not to aliases.
+  const { passthroughBackend: _, ...terminating } = { ...server, passthrough: undefined }
+  const isUnderWildcard = server.host === wildcardOf(host) && !server.aliases.includes(host)
+  return {
+    certificate,
+    server: { ...(isUnderWildcard ? server : terminating), host, aliases: [], redirectsFromWww: false },
+  }
+}
+
+function withLocations({ server, certificate }: FinishedServer, drafts: readonly LocationDraft[]): FinishedServer {
+  // The problems of these paths have been reported for their own servers.
+  return { certificate, server: { ...server, ...buildOrderedLocations(server.host, drafts, /* problems */ []) } }
+}
+
+function redirectLocation({ host, ingresses }: ServerDraft, { plain, settings }: Model): LocationDraft {
+  const toHost = { target: wwwRedirectTarget(host), code: settings['http-redirect-code'], relative: false }
+  return {
+    path: '/',
+    pathType: 'Prefix',
+    backend: defaultBackendName,
+    serviceName: '',
+    servicePort: '',
+    ingress: ingresses[0]?.ref,
+    field: 'spec.rules',
+    isDefaultBackend: false,
+    denialReason: undefined,
+    features: { ...plain, [redirect.name]: toHost },
+  }
+}
