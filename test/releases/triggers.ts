@@ -223,3 +223,28 @@ export function withoutIngressNginxImage(object: Fields): Fields {
     (key, value) => key === 'image' && String(value).includes('ingress-nginx/controller'),
   )
 }
+
+/** Removes the annotations whose directives changed after 0.6.0. */
+export function withoutProtocolsAndAuthCookies(object: Fields): Fields {
+  const hasCors = Object.keys(fieldsAt(object, 'metadata.annotations')).some((key) => key.endsWith('/enable-cors'))
+  const isTrigger = (key: string, value: unknown): boolean => {
+    if (key.endsWith('/backend-protocol')) return /^(?:GRPCS?|FCGI)$/i.test(String(value))
+    return key.endsWith('/custom-http-errors') ? hasCors : key.endsWith('auth-url')
+  }
+  return withoutEntries(withoutEntries(object, 'metadata.annotations', isTrigger), 'data', isTrigger)
+}
+
+export function withoutSolverIngresses(object: Fields): Fields | undefined {
+  const paths = valuesAt(object, 'spec.rules.http.paths.path')
+  const isSolver = paths.length > 0 && paths.every((path) => String(path).startsWith('/.well-known/acme-challenge/'))
+  return isSolver ? undefined : object
+}
+
+export function withoutCopyingCanaries(object: Fields, all: readonly Fields[]): Fields | undefined {
+  const pathsOf = (one: Fields): readonly unknown[] => valuesAt(one, 'spec.rules.http.paths')
+  const mainPaths = all
+    .filter((one) => withoutCanaries(one) && namespaceOf(one) === namespaceOf(object))
+    .flatMap(pathsOf)
+  const hasCopy = pathsOf(object).some((path) => mainPaths.some((main) => isDeepStrictEqual(main, path)))
+  return hasCopy ? withoutCanaries(object) : object
+}

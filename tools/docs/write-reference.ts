@@ -13,6 +13,7 @@ import { printFlagsPage } from '../reference/flags-page.ts'
 import { helmValuesFiles } from '../reference/helm-values.ts'
 import { printArchitecture } from '../reference/import-page.ts'
 import { printMetricsPage } from '../reference/metrics-page.ts'
+import { printProtocolsPage } from '../reference/protocols-page.ts'
 import {
   printAnnotationsPage,
   printLintPage,
@@ -30,6 +31,7 @@ const pages: ReadonlyMap<string, string | undefined> = new Map([
   ['docs/reference/dns-plugins.md', await printPluginsPage(root)],
   ['docs/reference/ingress-annotations.md', await printAnnotationsPage(root)],
   ['docs/reference/ingress-settings.md', await printSettingsPage(root)],
+  ['docs/reference/ingress-protocols.md', printProtocolsPage()],
   ['docs/reference/flags.md', printFlagsPage()],
   ['docs/reference/metrics.md', printMetricsPage()],
   ['docs/reference/version-changes.md', await printVersionsPage(root)],

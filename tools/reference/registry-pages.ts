@@ -59,7 +59,7 @@ export async function printAnnotationsPage(root: string): Promise<string | undef
     'Ingress annotations',
     'All begin with `nginx.ingress.kubernetes.io/` unless `--annotations-prefix` says otherwise. *If invalid* ' +
       'says what happens\nto a value that does not parse: *ignore* the value, *reject* the Ingress, or *deny* its ' +
-      'requests with 503.',
+      'requests with 503. Some have [exceptions for gRPC and FastCGI](ingress-protocols.md).',
     groups.flatMap((group) => [
       `## ${group}`,
       '',

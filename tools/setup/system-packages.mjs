@@ -40,6 +40,7 @@ export const testPackages = new Map([
   ['sudo', "a test follows the demo's advice, as a user who exists only in that test"],
   ['wrk', 'load during reloads'],
   ['gunicorn', 'a backend that is not written for Node'],
+  ['php-fpm', 'a FastCGI backend'],
   ['redis-server', 'a backend behind a listener that terminates TLS'],
   ['redis-tools', 'redis-cli, its client'],
   ['chromium', 'tests of the page of kubewire ui'],

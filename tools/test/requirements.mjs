@@ -20,7 +20,7 @@ const packagesByPath = [
   [/^test\/dns\/forward/, ['unbound', 'knot']],
   [/^test\/ingress\/(?:churn|reload)/, ['wrk']],
   [/^test\/ingress\/(?:sessions|transparency)/, ['patchelf']],
-  [/^test\/ingress\/transparency/, ['gunicorn']],
+  [/^test\/ingress\/transparency/, ['gunicorn', 'php-fpm']],
   [/^test\/ingress\/tls-termination/, ['redis-server', 'redis-tools']],
   [/^test\/deploy\/launch/, ['libcap2-bin']],
   [/^test\/deploy\/running/, ['prometheus']],

@@ -23,7 +23,10 @@ import { swapScenarios } from './swap.ts'
 import { tlsNameScenarios } from './tls-names.ts'
 import { terminationScenarios, terminationScenariosWithNjs } from './tls-termination.ts'
 import { transparencyScenarios } from './transparency/compare.ts'
+import { cookieCases } from './transparency/cookie-cases.ts'
+import { generatedCases } from './transparency/generated-cases.ts'
 import { ingressCases } from './transparency/ingress-cases.ts'
+import { protocolCases } from './transparency/protocol-cases.ts'
 import { routeCases } from './transparency/route-cases.ts'
 import { upgrade } from './upgrade.ts'
 import { withoutReloadScenarios } from './without-reload.ts'
@@ -53,6 +56,9 @@ export const scenarios = {
   ...transparencyScenarios,
   ...ingressCases,
   ...routeCases,
+  ...protocolCases,
+  ...cookieCases,
+  ...generatedCases,
   prepareSessions,
   sessionReferee,
   prepareDeployments,

@@ -215,6 +215,10 @@ function _M.ask()
   return external_auth.ask()
 end
 
+-- header_filter of the subrequest of `auth-url`, and of the response to the client: pass on the service's cookies.
+_M.save_auth_cookies = external_auth.save_cookies
+_M.send_auth_cookies = external_auth.send_cookies
+
 -- balancer of the subrequest that `ask` sends (its *question*): picks an endpoint of the authentication service.
 function _M.balance_question()
   return balancer.balance_question()

@@ -1,6 +1,6 @@
 // Simulates nginx's content phase for run.ts: which handler serves the request in the selected location, and which URI
 // and headers the backend gets.
-// Source: nginx ngx_http_proxy_module.
+// Source: nginx ngx_http_proxy_module, ngx_http_grpc_module, ngx_http_fastcgi_module.
 
 import { escapePath } from '../language/encoding/escape-path.ts'
 import { effectiveDirectives, type SourceNode } from './source-tree.ts'
@@ -52,25 +52,47 @@ function proxyOutcome(
   // If Lua balances the requests, `host` is a placeholder upstream, and $proxy_upstream_name names the real backend.
   const bypassesBalancer = passDirective.isSnippet && host !== 'upstream_balancer'
   const upstreamName = bypassesBalancer ? undefined : state.values.get('proxy_upstream_name')
-  const headerDirectiveName = passDirective.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
+  const { method, headers } = requestSettingsOf(passDirective, levels)
   return {
     kind: 'proxy',
     by: passDirective.name,
     target,
     upstream: upstreamName || host,
-    method: expandVariables(effectiveDirectives(levels, 'proxy_method')[0]?.args[0] ?? state.request.method, state),
+    method: expandVariables(method ?? state.request.method, state),
     path: backendPath(uri, rawTarget, locationText, state),
-    headers: buildRequestHeaders(effectiveDirectives(levels, headerDirectiveName), state),
+    headers: buildRequestHeaders(headers, state),
+  }
+}
+
+/** A header's name, and the directive whose second argument is its value. */
+type HeaderDirective = readonly [name: string, node: SourceNode]
+
+/** Returns the method and headers that the configuration sets. Each module ignores the directives of the others. */
+function requestSettingsOf(
+  passDirective: SourceNode,
+  levels: readonly (readonly SourceNode[])[],
+): { readonly method?: string | undefined; readonly headers: readonly HeaderDirective[] } {
+  const named = (directive: string): readonly HeaderDirective[] =>
+    effectiveDirectives(levels, directive).map((node) => [node.args[0] ?? '', node])
+  if (passDirective.name === 'proxy_pass')
+    return { method: effectiveDirectives(levels, 'proxy_method')[0]?.args[0], headers: named('proxy_set_header') }
+  if (passDirective.name === 'grpc_pass') return { headers: named('grpc_set_header') }
+  const parameters = named('fastcgi_param')
+  return {
+    method: parameters.findLast(([name]) => name === 'REQUEST_METHOD')?.[1].args[1],
+    headers: parameters
+      .filter(([name]) => name.startsWith('HTTP_'))
+      .map(([name, node]) => [name.slice('HTTP_'.length).replaceAll('_', '-'), node]),
   }
 }
 
 function buildRequestHeaders(
-  directives: readonly SourceNode[],
+  directives: readonly HeaderDirective[],
   state: RequestState,
 ): { readonly [name: string]: string } {
   const headers = new Map<string, string>()
-  for (const node of directives) {
-    const name = (node.args[0] ?? '').toLowerCase()
+  for (const [spelling, node] of directives) {
+    const name = spelling.toLowerCase()
     const value = expandFor(requestHeaderPart(name), node, node.args[1] ?? '', state)
     const earlier = headers.get(name) ?? ''
     // A repeated directive does not replace the earlier one. nginx sends both, and backends differ in which they use.

@@ -1,11 +1,9 @@
 // Finds the `include` directives that apply to a simulated request. The simulator does not read included files, so the
 // trace lists them, because they may change the outcome.
 
+import { standardIncludeFiles } from '../language/syntax/snippet.ts'
 import { nodesNamed, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
-
-/** Matches the standard files that ship with nginx, which neither route nor deny requests. */
-const standardIncludeFiles = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
 
 export function isStandardInclude({ args }: SourceNode): boolean {
   return standardIncludeFiles.test(args[0] ?? '')

@@ -12,9 +12,12 @@ import tls from 'node:tls'
 import { startProgram } from '../../../harness/process.ts'
 import { addresses } from '../addresses.ts'
 import { ask, until } from '../lab.ts'
+import { times } from '../objects.ts'
 
 /** `finishEvents` ends the open event stream. `uploads` has the size of the latest body for each URL. */
 export const application = { finishEvents: () => {}, uploads: new Map(), crashes: 0 }
+
+export const sessionCookies = (count) => times(count, (at) => `session_${at}=v; Expires=Fri, 01 Jan 2100 00:00:00 GMT`)
 
 const connectionIds = new WeakMap()
 let connectionCount = 0
@@ -25,9 +28,14 @@ async function serve(request, response) {
   if (!connectionIds.has(connection)) connectionIds.set(connection, ++connectionCount)
   response.setHeader('x-connection', connectionIds.get(connection))
   response.setHeader('x-protocol', `${request.httpVersionMajor === 2 ? 'grpc' : 'http'}${socket.encrypted ? 's' : ''}`)
-  if (url === '/crash') {
+  if (url === '/auth') {
+    const cookies = sessionCookies(Number(headers['x-cookies'] ?? 0))
+    return response.writeHead(Number(headers['x-verdict'] ?? 200), { 'x-user': 'ann', 'set-cookie': cookies }).end()
+  }
+  if (headers['x-page-origin']) response.setHeader('access-control-allow-origin', headers['x-page-origin'])
+  if (url === '/crash' || url === '/unavailable') {
     application.crashes++
-    return socket.destroy()
+    return url === '/crash' ? connection.destroy() : response.writeHead(503).end()
   }
   if (url === '/events') {
     application.finishEvents = () => response.end('data: last\n\n')
@@ -83,7 +91,7 @@ export function startApplication(ports: readonly number[], pair) {
       .createServer({ noDelay: true }, (client) =>
         client.on('error', () => {}).once('data', (first) => relay(client, first)),
       )
-      .listen(port, addresses.victim)
+      .listen(port, '0.0.0.0')
 }
 
 /** At `/by-length`, it reads only CONTENT_LENGTH bytes, as Django does. */

@@ -9,9 +9,11 @@ import { pairSecret } from '../victim.ts'
 import { startApplication, startGunicorn } from './backends.ts'
 import { direct, sendHttp1, sendHttp2, viaNginx } from './clients.ts'
 import { exchanges, observe } from './exchanges.ts'
+import { fastcgi, startPhp } from './php.ts'
 
-const sharedPort = 9000
+export const sharedPort = 9000
 const gunicornPort = 9001
+export const phpPort = 9002
 
 const forms = [
   ...['HTTP', 'HTTPS', 'AUTO_HTTP', 'GRPC', 'GRPCS'].map((protocol) => ({ kind: 'Ingress', protocol })),
@@ -30,6 +32,8 @@ const alone = forms.map((form, at) => targetOf(form, 'alone', 9100 + at))
 const gunicorn = forms
   .filter(({ protocol }) => protocol === 'HTTP')
   .map((form) => targetOf(form, 'gunicorn', gunicornPort, { isGunicorn: true, serviceName: 'gunicorn' }))
+/** No HTTP client can reach php-fpm directly, so the same application on Node gives the expected result. */
+const php = { name: 'php', protocol: 'FCGI', port: sharedPort }
 const onOnePort = [
   ...forms.filter(({ timeouts }) => !timeouts).map((form) => targetOf(form, 'same-port', sharedPort)),
   ...forms
@@ -90,6 +94,8 @@ export const transparencyScenarios = {
       gateway('ingress', 'edge', [{ allowedRoutes }, https]),
       configMap('victim', 'backend-tls', { 'backend-protocol': 'HTTPS', 'proxy-ssl-verify': 'off' }),
       ...served([...alone, ...gunicorn, ...onOnePort], hasLua).flatMap(objectsOf),
+      ...(await startPhp(phpPort, lab.runDir)),
+      ingress('victim', 'php', fastcgi, { service: 'php' }),
     )
     await startGunicorn(gunicornPort, lab.runDir)
   },
@@ -101,7 +107,7 @@ export const transparencyScenarios = {
 
   compareWithDirect: async (_: Lab, hasLua) => {
     const differences = []
-    for (const target of served([...alone, ...gunicorn], hasLua))
+    for (const target of served([...alone, ...gunicorn, php], hasLua))
       for (const exchange of exchanges) differences.push(...(await differencesOf(target, exchange)))
     return differences
   },

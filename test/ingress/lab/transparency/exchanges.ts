@@ -4,7 +4,8 @@ import { openWebSocket, runCurl, sendHttp1, sendHttp2, streamGrpc } from './clie
 
 const parts = ['a'.repeat(30_000), 'b'.repeat(70_000)]
 const isHttp2 = ({ protocol }) => protocol.startsWith('GRPC')
-const isNode = ({ isGunicorn }) => !isGunicorn
+const isNotGunicorn = ({ isGunicorn }) => !isGunicorn
+const isNode = (target) => isNotGunicorn(target) && target.protocol !== 'FCGI'
 const onIngress =
   (status) =>
   (expected, { isRoute }) =>
@@ -13,7 +14,7 @@ const withReceived = (expected, fields) => ({ ...expected, received: { ...expect
 
 const inBothVersions = {
   'an encoded path and query': { path: '/a%2Fb//c%20d;e/%C3%A9?x=%26&y=+&z', headers: { authorization: 'Bearer t' } },
-  HEAD: { method: 'HEAD', needs: isNode },
+  HEAD: { method: 'HEAD', needs: isNotGunicorn },
   'a body with a length': { method: 'PUT', parts, headers: { 'content-length': 100_000 } },
   'a body without a length': { parts },
   'a path of 7,000 bytes': { path: `/${'p'.repeat(7000)}` },
@@ -21,7 +22,7 @@ const inBothVersions = {
   'a redirect': { path: '/redirect' },
   'a 404': { path: '/missing' },
   'server-sent events': { path: '/events', needs: isNode },
-  'a Set-Cookie of 9,000 bytes': { path: '/long-cookie', needs: isNode, allow: onIngress(502) },
+  'a Set-Cookie of 9,000 bytes': { path: '/long-cookie', needs: isNotGunicorn, allow: onIngress(502) },
   'response trailers': {
     path: '/trailers',
     headers: { te: 'trailers' },
@@ -60,7 +61,7 @@ export const exchanges = [
     name: 'header names with a dot and an underscore',
     client: sendHttp1,
     headers: { 'a.b': '1', c_d: '2' },
-    needs: isNode,
+    needs: isNotGunicorn,
     allow: (expected, { isRoute }) => withReceived(expected, { headers: isRoute ? { c_d: '2' } : {} }),
   },
   { name: 'curl offers h2c', client: runCurl, flags: ['--http2'] },

@@ -6,9 +6,10 @@ import { addresses, ingress, service, times } from '../objects.ts'
 import { application } from './backends.ts'
 import { sendHttp1, viaNginx } from './clients.ts'
 
-const site = (name, annotations, more = {}) => ingress('victim', name, annotations, { service: 'app', ...more })
+export const site = (name, annotations, more = {}) => ingress('victim', name, annotations, { service: 'app', ...more })
 const statusOf = async (name, request) => (await sendHttp1(viaNginx(name), request)).status
-const snippetsAllowed = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+export const snippetsAllowed = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+const corsPages = { 'custom-http-errors': '404', 'default-backend': 'app', 'enable-cors': 'true' }
 
 export const ingressCases = {
   'a request on which the application closes reused connections gets 502': async (lab: Lab, hasLua) => {
@@ -25,12 +26,6 @@ export const ingressCases = {
       assert.equal(await statusOf('crash', { path: '/crash' }), 502)
       assert.ok(application.crashes <= maxTries, `${application.crashes} tries`)
     }
-  },
-
-  'proxy-buffer-size admits long response headers from a gRPC backend': async (lab: Lab) => {
-    lab.apply(site('metadata', { 'backend-protocol': 'GRPC', 'proxy-buffer-size': '16k' }))
-    await lab.synced()
-    assert.equal(await statusOf('metadata', { path: '/long-cookie' }), 200)
   },
 
   'a mirror gets a body above 1 MiB that proxy-body-size allows': async (lab: Lab) => {
@@ -52,6 +47,35 @@ export const ingressCases = {
       const { text, headers } = await sendHttp1(viaNginx(name), { path: '/missing', headers: { origin } })
       assert.deepEqual([name, text, headers['access-control-allow-origin']], [name, 'victim', allowed])
     }
+  },
+
+  'an error page allows no more origins than a snippet or its backend does': async (lab: Lab) => {
+    const origin = 'https://ui.test'
+    const snippet = { 'configuration-snippet': `more_set_headers "Access-Control-Allow-Origin: ${origin}";` }
+    lab.configure(snippetsAllowed)
+    lab.apply(site('wide', corsPages), site('narrow', { ...corsPages, ...snippet }))
+    await lab.synced()
+    for (const [name, ofPage, allowed, credentials] of [
+      ['wide', '', '*', 'true'],
+      ['wide', origin, origin],
+      ['narrow', origin, origin],
+      ['narrow', ''],
+    ]) {
+      const { status, headers } = await sendHttp1(viaNginx(name), {
+        path: '/missing',
+        headers: { origin, 'x-page-origin': ofPage },
+      })
+      const found = ['origin', 'credentials'].map((part) => headers[`access-control-allow-${part}`])
+      assert.deepEqual([name, status, ...found], [name, 200, allowed, credentials])
+    }
+  },
+
+  "a snippet's location reaches the error page of an Ingress with CORS": async (lab: Lab) => {
+    const snippet = 'location /old { error_page 404 = @custom_custom-default-backend-victim-app_404; return 404; }'
+    lab.configure(snippetsAllowed)
+    lab.apply(site('named', { ...corsPages, 'server-snippet': snippet }))
+    await lab.synced()
+    assert.equal(await statusOf('named', { path: '/old' }), 200)
   },
 
   'rewrite-target: $1 answers 404 to a path that no rule matches': async (lab: Lab) => {

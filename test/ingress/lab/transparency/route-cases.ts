@@ -9,7 +9,7 @@ import { extensionRef } from './compare.ts'
 
 const ruleTo = (name, rule = {}) => ({ backendRefs: [{ name, port: 80 }], ...rule })
 
-function routeWith(name, data, rule = {}, to = 'app') {
+export function routeWith(name, data, rule = {}, to = 'app') {
   const rules = [ruleTo(to, { ...rule, filters: data ? [extensionRef(name)] : [] })]
   return [configMap('victim', name, data), route('victim', name, { rules })]
 }

@@ -17,7 +17,7 @@ import {
   regex,
 } from '../../language/syntax/node.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
-import { backendProtocolFamily, speaksGrpc } from '../../read/annotations/backend-protocol.ts'
+import { backendProtocolFamily, speaksGrpc, upstreamModuleOf } from '../../read/annotations/backend-protocol.ts'
 import { withGeneratedGroupNames } from '../../read/annotations/captures.ts'
 import { luaRewriteHook } from '../../read/annotations/lua-directives.ts'
 import { luaCountsConnections } from '../../read/annotations/rate-limit.ts'
@@ -35,10 +35,11 @@ import {
 } from '../../read/model/placed-output.ts'
 import type { Server } from '../../read/model/server.ts'
 import { withConnectionPool } from './connection-pools.ts'
+import { renderFastcgiHeaders } from './fastcgi-headers.ts'
 import { withoutInherited } from './inherit.ts'
 import { settingsKeyOf } from './location-settings-key.ts'
 import { type RenderedSettings, type RenderModel, renderDefaultBodyLimit } from './render-model.ts'
-import { type RequestHeader, renderHeaders, withHeaders, withoutConnectionHeaders } from './request-headers.ts'
+import { headersFor, type RequestHeader, renderHeaders } from './request-headers.ts'
 import { type RouteVariable, withRouteVariables } from './route-directives.ts'
 import { renderSessionRecord } from './sessions.ts'
 import { overridesHsts, renderVariablesIfRead, resolveSnippetConflicts } from './snippet-context.ts'
@@ -159,8 +160,12 @@ function renderFamilies(
   context: RenderContext,
   extra: readonly Family<unknown>[],
 ): readonly PlacedOutput[] {
-  const all = extra.length === 0 ? families : [...families, ...extra]
-  return all.flatMap((family) => family.render?.(featureOf(features, family), context) ?? [])
+  const extensionOutputs = extra.flatMap((family) => family.render?.(featureOf(features, family), context) ?? [])
+  const extended = { ...context, extensionOutputs }
+  return [
+    ...families.flatMap((family) => family.render?.(featureOf(features, family), extended) ?? []),
+    ...extensionOutputs,
+  ]
 }
 
 /** Builds the argument for the `render` function of each annotation family. */
@@ -244,9 +249,7 @@ function renderSections(outputs: readonly PlacedOutput[], context: RenderContext
     if (output.kind === 'location') bySection.get(output.slot)?.push(...output.nodes)
     else if (output.kind === 'request-header') headers.push(output)
   }
-  const allHeaders = withHeaders(render.requestHeaders, headers)
-  const sentHeaders = context.setHeader === 'grpc_set_header' ? withoutConnectionHeaders(allHeaders) : allHeaders
-  bySection.get('proxy')?.push(...renderHeaders(sentHeaders, context.setHeader))
+  bySection.get('proxy')?.push(...renderRequestHeaders(headers, context, render))
   const snippet = render.model.settings['location-snippet']
   if (snippet !== '') bySection.get('snippet')?.push(renderUserSnippet(snippet))
   // Without Lua, the HTTPS redirect and the 503 go in the `return` section, before the rewrite, because nginx skips
@@ -254,6 +257,21 @@ function renderSections(outputs: readonly PlacedOutput[], context: RenderContext
   const logicSection = hasLua(context.options) ? 'rewrite' : 'return'
   bySection.get(logicSection)?.push(...renderRequestLogic(context, render))
   return locationSections.flatMap((section) => bySection.get(section) ?? [])
+}
+
+function renderRequestHeaders(
+  own: readonly RequestHeader[],
+  context: RenderContext,
+  { requestHeaders: common }: RenderModel,
+): readonly ConfigNode[] {
+  const module = upstreamModuleOf(context)
+  const headers = headersFor(module, common, own)
+  if (module !== 'fastcgi') return renderHeaders(headers, context.setHeader)
+  // A snippet may send some requests to `proxy_pass`.
+  return [
+    ...renderHeaders(headersFor('proxy', common, own), 'proxy_set_header'),
+    ...renderFastcgiHeaders(headers, context),
+  ]
 }
 
 /**

@@ -19,7 +19,7 @@ import { findSchemeUse, isSameSchemeUse, type SchemeUse } from './backend-scheme
 import { type InheritedDirectives, indexInheritedDirectives } from './inherit.ts'
 import type { ConfigPaths } from './paths.ts'
 import { hasSameGlobalInputs, unchangedServers } from './render-cache.ts'
-import { commonRequestHeaders, type RequestHeader, renderHeaders, withoutConnectionHeaders } from './request-headers.ts'
+import { commonRequestHeaders, headersFor, type RequestHeader, renderHeaders } from './request-headers.ts'
 import type { LastLocationCache } from './route-directives.ts'
 
 /** The model, with the derived values and caches that all servers and locations share. */
@@ -99,7 +99,7 @@ export function buildRenderModel(
     return { ...previous, model, paths, backends, ...reusableCaches(previous, model, backends) }
   const requestHeaders = commonRequestHeaders(model)
   // If no location uses these, they stay as they are in users' snapshots of nginx.conf.
-  const grpcHeaders = schemeUse.inheritsGrpcHeaders ? withoutConnectionHeaders(requestHeaders) : requestHeaders
+  const grpcHeaders = schemeUse.inheritsGrpcHeaders ? headersFor('grpc', requestHeaders) : requestHeaders
   const filePath = (name: string): string => `${paths.filesDir}/${name}`
   // Even without `hoistsDefaultsToHttp`, two defaults are written in the `http` block.
   const httpDefaults = hoistsDefaultsToHttp

@@ -3,11 +3,15 @@
 // Source: the `location` part of the nginx.conf template of ingress-nginx 1.15.
 
 import { type Argument, type Directive, directive, interpolated, literal, word } from '../../language/syntax/node.ts'
+import type { UpstreamModule } from '../../read/annotations/backend-protocol.ts'
+import { headerRows } from '../../read/annotations/protocol-table.ts'
 import type { Model } from '../../read/model/model.ts'
 
 export interface RequestHeader {
   readonly name: string
   readonly value: Argument
+  /** Set if the header neither carries an identity nor was configured. */
+  readonly isDefault?: boolean
 }
 
 /** Returns the headers that every backend receives, including those of the `proxy-set-headers` ConfigMap. */
@@ -35,7 +39,11 @@ export function commonRequestHeaders({ settings, global }: Model): readonly Requ
   ]
   // `literal('')` is an empty value, which makes nginx omit the header. nginx expands the variables in `word` and
   // `interpolated` arguments; only the latter is safe for user input.
-  const builtIn = common.map(([name, value]) => ({ name, value: value === '' ? literal('') : word(value) }))
+  const builtIn = common.map(([name, value]) => ({
+    name,
+    value: value === '' ? literal('') : word(value),
+    isDefault: true,
+  }))
   return withHeaders(
     builtIn,
     global.requestHeaders.map(([name, value]) => ({ name, value: interpolated(value) })),
@@ -54,18 +62,23 @@ export function withHeaders(
   return [...kept, ...added]
 }
 
-/**
- * Clears the connection-specific headers, which make an HTTP/2 request malformed (RFC 9113, 8.2.2). Of those that the
- * client sent, nginx's gRPC module forwards only `Proxy-Connection`.
- */
-export function withoutConnectionHeaders(headers: readonly RequestHeader[]): readonly RequestHeader[] {
-  const names = headers
-    .map(({ name }) => name)
-    .filter((name) => /^(?:connection|keep-alive|transfer-encoding|upgrade)$/i.test(name))
-  return withHeaders(
-    headers,
-    [...names, 'Proxy-Connection'].map((name) => ({ name, value: literal('') })),
-  )
+/** Returns the headers that nginx sets for a protocol. `own` are those of one location. */
+export function headersFor(
+  module: UpstreamModule,
+  common: readonly RequestHeader[],
+  own: readonly RequestHeader[] = [],
+): readonly RequestHeader[] {
+  const applyRow = (header: RequestHeader): RequestHeader | [] => {
+    const row = headerRows.find(({ defaults, configured }) =>
+      (header.isDefault ? defaults : configured)?.test(header.name),
+    )
+    const action = row?.[module].action
+    if (action === 'pass') return []
+    return action === 'remove' ? { ...header, value: literal('') } : header
+  }
+  // Of the client's connection headers, nginx's gRPC module forwards only this one.
+  const removed = module === 'grpc' ? [{ name: 'Proxy-Connection', value: literal('') }] : []
+  return withHeaders(common.flatMap(applyRow), [...own.flatMap(applyRow), ...removed])
 }
 
 /** Renders one `proxy_set_header` or `grpc_set_header` directive for each header. */

@@ -25,6 +25,16 @@ export function flattenDirectives(nodes: readonly PlainNode[]): readonly PlainNo
   return nodes.flatMap((node) => [node, ...(isKeyValueBlock(node.name) ? [] : flattenDirectives(node.children ?? []))])
 }
 
+/** Matches the standard files that ship with nginx, which have only media types and CGI parameters. */
+export const standardIncludeFiles: RegExp = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
+
+/** Reports whether one of the nodes matches `names`, or includes a file that may have such a directive. */
+export function mayContainDirective(nodes: readonly PlainNode[], names: RegExp): boolean {
+  return nodes.some(({ name, args: [file = ''] }) =>
+    name === 'include' ? !standardIncludeFiles.test(file) : names.test(name),
+  )
+}
+
 /** Returns the names of the variables that a snippet defines, in lower case and without `$`. */
 export function definedVariables(text: string): readonly string[] {
   // `geoip2` defines one variable for each entry, `map` and `geo` define their last argument, and directives such as

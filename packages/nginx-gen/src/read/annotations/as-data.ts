@@ -4,6 +4,7 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, type ConfigNode, interpolated, list, literal } from '../../language/syntax/node.ts'
+import { type PlainNode, plainTree } from '../../language/syntax/plain.ts'
 import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
 import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { featureOf, type RenderContext } from '../model/annotation.ts'
@@ -19,17 +20,28 @@ export function canUseRouteData(context: RenderContext, conflictingDirectives: R
 }
 
 /** Reports whether a snippet that applies to the location contains a directive whose name matches `names`. */
-export function snippetsHaveDirective({ location, server, settings }: RenderContext, names: RegExp): boolean {
-  const texts = [
-    settings['http-snippet'],
-    settings['server-snippet'],
-    settings['location-snippet'],
-    server.snippet,
-    featureOf(location.features, snippets).location,
-  ]
+export function snippetsHaveDirective(context: RenderContext, names: RegExp): boolean {
+  return directivesOfSnippets(context).some(({ name }) => names.test(name))
+}
+
+/** Returns the directives of snippets that apply to the location. */
+export function directivesOfSnippets(context: RenderContext): readonly PlainNode[] {
+  const { server, settings } = context
+  const enclosing = [settings['http-snippet'], settings['server-snippet'], server.snippet].flatMap(snippetDirectives)
+  const all = [...enclosing, ...ownSnippetDirectives(context)]
   // A `server` or `location` block in a snippet is a separate scope, so its directives are not searched.
-  const inherited = texts.flatMap(snippetDirectives).filter(({ name }) => name !== 'server' && name !== 'location')
-  return flattenDirectives(inherited).some(({ name }) => names.test(name))
+  return flattenDirectives(all.filter(({ name }) => name !== 'server' && name !== 'location'))
+}
+
+/** Returns the directives that snippets and an extension's families apply to the location. */
+export function handWrittenDirectives(context: RenderContext): readonly PlainNode[] {
+  const nodes = (context.extensionOutputs ?? []).flatMap((output) => ('nodes' in output ? output.nodes : []))
+  return [...directivesOfSnippets(context), ...plainTree(nodes)]
+}
+
+/** Returns the top-level directives of the snippets inside the location. */
+export function ownSnippetDirectives({ location, settings }: RenderContext): readonly PlainNode[] {
+  return [settings['location-snippet'], featureOf(location.features, snippets).location].flatMap(snippetDirectives)
 }
 
 /**

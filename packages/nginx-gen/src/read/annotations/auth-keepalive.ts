@@ -17,6 +17,7 @@ import { flag, integer } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
 import { type Annotation, type AnnotationReader, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
+import type { AuthCookieDirectives } from './auth-cookies.ts'
 import { luaAuthRequestHook, renderLuaAuthBalancer } from './lua-directives.ts'
 
 /** The pool of keepalive connections to one auth service. */
@@ -168,11 +169,12 @@ export function renderLuaAuthRequest(
   value: AuthKeepalive,
   path: TextArgument,
   responseHeaders: readonly string[],
+  cookies: AuthCookieDirectives,
 ): readonly ConfigNode[] {
   return [
     directive('set', '$auth_cookie', literal('')),
     // COMPAT: as in the ingress-nginx template, there is no `always`, regardless of `auth-always-set-cookie`.
-    directive('add_header', 'Set-Cookie', '$auth_cookie'),
+    ...cookies.response(/* always */ false),
     ...responseHeaders.map((_, i) => directive('set', `$authHeader${i}`, literal(''))),
     directive('set', '$auth_path', path),
     directive('set', '$auth_shares_variables', value.sharesVariables ? 'true' : 'false'),

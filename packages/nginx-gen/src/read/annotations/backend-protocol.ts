@@ -6,7 +6,7 @@
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { hostWithVariables, nginxArgument, oneOf, validatedText } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
-import { defineAnnotation } from '../model/annotation.ts'
+import { defineAnnotation, featureOf, type RenderContext } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { at, markPerRoute, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
@@ -112,6 +112,15 @@ export const backendProtocolFamily: BuiltInFamily<UpstreamSettings> = {
 /** Reports whether the location uses gRPC to reach its backend. The default backend always gets plain HTTP. */
 export function speaksGrpc(value: UpstreamSettings, backend: string): boolean {
   return backend !== defaultBackendName && (value.protocol === 'GRPC' || value.protocol === 'GRPCS')
+}
+
+/** The nginx module that talks to a backend, which is also the prefix of its directives. */
+export type UpstreamModule = 'proxy' | 'grpc' | 'fastcgi'
+
+export function upstreamModuleOf({ setHeader, location: { features, route } }: RenderContext): UpstreamModule {
+  if (setHeader === 'grpc_set_header') return 'grpc'
+  const { protocol } = featureOf(features, backendProtocolFamily)
+  return protocol === 'FCGI' && route.backend !== defaultBackendName ? 'fastcgi' : 'proxy'
 }
 
 function renderPass(value: UpstreamSettings, backend: string, upstream: string): ConfigNode[] {

@@ -9,7 +9,7 @@ import { basicCharsWithSpace, objectName, oneOf } from '../../language/values/va
 import { resourceLimits } from '../flags/budgets.ts'
 import { defineAnnotation, parseObjectReference, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { at, markPerRoute, requestHeader } from '../model/placed-output.ts'
+import { at, markPerRoute } from '../model/placed-output.ts'
 import { isHashTooCostly } from './password-cost.ts'
 import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 
@@ -135,7 +135,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
         directive('auth_basic_user_file', markPerRoute('route_passwords', literal(filePath(value.file)))),
       ),
       // An empty value removes the header, so that the backend does not see the password.
-      requestHeader('Authorization', word('')),
+      { kind: 'request-header', name: 'Authorization', value: word(''), isDefault: true },
     ]
   },
 }

@@ -17,7 +17,7 @@ import {
   type TextArgument,
 } from '../../language/syntax/node.ts'
 import { featureOf, type RenderContext } from '../model/annotation.ts'
-import { buildCorsHeaders, originsRegex } from '../model/cors-policy.ts'
+import { buildCorsHeaders, type CorsHeader, originsRegex } from '../model/cors-policy.ts'
 import { markPerRoute } from '../model/placed-output.ts'
 import { snippets } from './snippets.ts'
 import { findUnknownVariable } from './variables.ts'
@@ -32,6 +32,11 @@ export interface Cors {
   readonly maxAgeSeconds: number
 }
 
+interface RenderedCors {
+  readonly location: readonly ConfigNode[]
+  readonly http: readonly ConfigNode[]
+}
+
 /**
  * Renders the CORS directives of a location, and the `map` blocks for the `http` context whose variables they read.
  * The origin `*` needs no `map`. For a list of origins, without dynamic routing, the result is in outline:
@@ -42,15 +47,31 @@ export interface Cors {
  *     if ($cors_preflight_HASH) { more_set_headers …; return 204; }
  *     if ($cors_HASH) { more_set_headers …; }
  */
-export function renderCors(
-  value: Cors,
-  context: RenderContext,
-): {
-  readonly location: readonly ConfigNode[]
-  readonly http: readonly ConfigNode[]
-} {
+export function renderCors(value: Cors, context: RenderContext): RenderedCors {
+  return renderForOrigins(value, renderHeaders(headersOf(value), context), context)
+}
+
+/** Renders CORS for an error page. If the page's backend names an origin, it decides on the origin and credentials. */
+export function renderErrorPageCors(value: Cors, context: RenderContext): RenderedCors {
+  const maps: ConfigNode[] = []
+  const headers = headersOf(value).flatMap((header) => {
+    if (header.value === '' || !/-(?:Origin|Credentials)$/.test(header.name)) return renderHeaders([header], context)
+    const own = typeof header.value === 'string' ? header.value : `$http_${header.value.echoes}`
+    const variable = `$kubewire_cors_${hashText(header.name + own)}`
+    const fromBackend = `$upstream_http_${header.name.toLowerCase().replaceAll('-', '_')}`
+    const entries = [
+      directive('default', fromBackend),
+      ...['', '*'].map((origin) => directive(origin, interpolated(own))),
+    ]
+    maps.push(block('map', ['$upstream_http_access_control_allow_origin', variable], entries))
+    return directive('more_set_headers', interpolated(`${header.name}: ${variable}`))
+  })
+  const { location, http } = renderForOrigins(value, headers, context)
+  return { location, http: [...http, ...maps] }
+}
+
+function renderForOrigins(value: Cors, headers: readonly ConfigNode[], context: RenderContext): RenderedCors {
   if (value.origins === '*') {
-    const headers = renderHeaders(value, context)
     return { location: [renderPreflight(['$request_method', '=', 'OPTIONS'], headers), ...headers], http: [] }
   }
   if (value.origins.length === 0) return { location: [], http: [] }
@@ -58,7 +79,6 @@ export function renderCors(
   // nginx's `if` cannot combine conditions, so a second variable is 1 for an OPTIONS request from an allowed origin.
   // Its `map` joins the method and the first variable, which gives `OPTIONS1` for such a request.
   const preflightVariable = allowedVariable.replace('cors', 'cors_preflight')
-  const headers = renderHeaders(value, context)
   // With `hasRouteData`, the `map` only declares the variable, which Lua sets.
   const entries = context.hasRouteData ? [] : [directive(`~*${originsPattern(value.origins)}`, '1')]
   return {
@@ -105,12 +125,15 @@ const routeVariables: Readonly<Record<string, `route_${string}`>> = {
   'Access-Control-Max-Age': 'route_cors_age',
 }
 
+function headersOf(policy: Cors): readonly CorsHeader[] {
+  return buildCorsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
+}
+
 /**
  * Renders the CORS response headers. COMPAT: as in ingress-nginx, ordinary responses get the same CORS headers as
  * preflight responses.
  */
-function renderHeaders(policy: Cors, context: RenderContext): readonly ConfigNode[] {
-  const headers = buildCorsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
+function renderHeaders(headers: readonly CorsHeader[], context: RenderContext): readonly ConfigNode[] {
   return headers.flatMap(({ name, value }) => {
     if (value === '') return []
     // `{ echoes: 'origin' }` stands for the value of that request header.

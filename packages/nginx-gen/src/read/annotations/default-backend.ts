@@ -2,16 +2,17 @@
 // name a substitute Service, which answers when the Ingress's backend has no endpoints and serves the pages for chosen
 // error codes. A later step, "translation" (read/translate/default-backend.ts), resolves that Service to a backend.
 
-import { type ConfigNode, directive, literal, word } from '../../language/syntax/node.ts'
+import { directive, literal, word } from '../../language/syntax/node.ts'
 import type { ValueParser } from '../../language/values/value-parser.ts'
 import { flag, textMatching } from '../../language/values/values.ts'
 import { defineAnnotation, featureOf, type RenderContext } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { at, inServer, markPerRoute, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
-import { snippetsHaveDirective } from './as-data.ts'
+import { at, inHttp, inServer, markPerRoute, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
+import { directivesOfSnippets } from './as-data.ts'
 import { cors } from './cors.ts'
-import { renderCors } from './cors-render.ts'
+import { renderErrorPageCors } from './cors-render.ts'
+import { customHeaders } from './custom-headers.ts'
 import { errorLocationName, renderErrorLocation } from './error-pages.ts'
 
 /** The name prefix of backends that substitute for a backend without endpoints. */
@@ -141,28 +142,34 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
     }
     const codes = value.codes ?? []
     if (codes.length === 0) return placed
-    const corsNodes = renderErrorPageCors(context)
+    // A script can read an error page only if that has the CORS headers too (ingress-nginx issue 9009).
+    const policy = overridesCors(context) ? undefined : featureOf(location.features, cors)
+    const { location: corsNodes = [], http = [] } = policy === undefined ? {} : renderErrorPageCors(policy, context)
     placed.push(
       at(
         'errors',
         ...(value.keepsUpstreamErrors ? [] : [directive('proxy_intercept_errors', 'on')]),
         ...codes.map((code) => directive('error_page', code, '=', errorLocationName(backend, code, corsNodes))),
       ),
-      ...codes.map((code) => inServer(renderErrorLocation(backend, code, context, corsNodes))),
+      // CORS changes the name of an error location. Any snippet of the host may refer to the one without it.
+      ...codes.map((code) => inServer(renderErrorLocation(backend, code, context))),
     )
+    if (corsNodes.length > 0)
+      placed.push(
+        inHttp(...http),
+        ...codes.map((code) => inServer(renderErrorLocation(backend, code, context, corsNodes))),
+      )
     return placed
   },
 }
 
-/**
- * A script can read an error page only if that has the CORS headers too (ingress-nginx issue 9009). They change the
- * name of the error location, so they are omitted if a snippet may refer to it.
- */
-function renderErrorPageCors(context: RenderContext): readonly ConfigNode[] {
-  const policy = featureOf(context.location.features, cors)
-  return policy === undefined || snippetsHaveDirective(context, /^(?:error_page|try_files)$/)
-    ? []
-    : renderCors(policy, context).location
+/** Reports whether a snippet or `custom-headers` may allow fewer origins than the CORS annotations do. */
+function overridesCors(context: RenderContext): boolean {
+  const headers = [
+    ...directivesOfSnippets(context).flatMap(({ args }) => args),
+    ...featureOf(context.location.features, customHeaders).map(([name]) => name),
+  ]
+  return headers.some((text) => /^access-control-(?:allow-)?(?:origin|credentials|\*)/i.test(text))
 }
 
 /** The request headers that tell a substitute backend which Service it answers for. */

@@ -27,6 +27,7 @@ import { parseFixedHostPort, renderSubrequest, type Subrequest } from '../destin
 import { featureOf, type RenderContext } from '../model/annotation.ts'
 import { at, inHttp, inServer, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
 import { hashWithoutRouteValues, perRoutePrefix } from './as-data.ts'
+import { type AuthCookieDirectives, renderAuthCookies } from './auth-cookies.ts'
 import {
   type AuthKeepalive,
   renderAuthUpstream,
@@ -83,17 +84,22 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   // location that skips the check.
   const urlVariable = subrequest.isDirect ? 'route_auth_direct_url' : 'route_auth_url'
   const target = perRouteArgument(urlVariable, withDefaultPath(value.url), value, context)
-  const body = [...renderAuthLocation(value, target, context), ...subrequest.location]
+  const cookies = renderAuthCookies(value.snippet, context)
+  const body = [
+    ...renderAuthLocation(value, target, context),
+    ...(value.keepalive === undefined ? cookies.subrequest : []),
+    ...subrequest.location,
+  ]
   // The path is a hash of the directives, apart from values in the routing table. Locations with equal settings
   // therefore share one internal location.
   const path = `/_external-auth-${hashWithoutRouteValues(body)}`
   // `inServer`, `inHttp` and `at` place directives in the server, in `http`, or in a section of the protected location.
   const placed: PlacedOutput[] = [
     inServer(block('location', ['=', literal(path)], body)),
-    inHttp(subrequest.http),
-    at('auth', ...renderAuthRequest(value, literal(path))),
+    inHttp(subrequest.http, ...cookies.http),
+    at('auth', ...renderAuthRequest(value, literal(path), cookies)),
     ...value.responseHeaders.map((name, i) => requestHeader(name, word(`$authHeader${i}`))),
-    ...(value.signin === undefined ? [] : renderSignin(signinArgument(value.signin, value, context), context)),
+    ...(value.signin === undefined ? [] : renderSignin(signinArgument(value.signin, value, context), cookies, context)),
   ]
   if (value.cacheKey !== undefined) placed.push(inHttp(renderAuthCachePath(context.tempDir)))
   if (value.keepalive !== undefined) placed.push(inHttp(renderAuthUpstream(value.keepalive)))
@@ -152,13 +158,17 @@ function buildAuthSubrequest(value: ExternalAuth, context: RenderContext): Subre
 /**
  * Renders the directives with which the protected location starts the subrequest and copies headers from its response.
  */
-function renderAuthRequest(value: ExternalAuth, path: TextArgument): readonly ConfigNode[] {
+function renderAuthRequest(
+  value: ExternalAuth,
+  path: TextArgument,
+  cookies: AuthCookieDirectives,
+): readonly ConfigNode[] {
   const { keepalive, responseHeaders } = value
-  if (keepalive !== undefined) return renderLuaAuthRequest(keepalive, path, responseHeaders)
+  if (keepalive !== undefined) return renderLuaAuthRequest(keepalive, path, responseHeaders, cookies)
   return [
     directive('auth_request', path),
     directive('auth_request_set', '$auth_cookie', '$upstream_http_set_cookie'),
-    directive('add_header', 'Set-Cookie', '$auth_cookie', ...(value.alwaysSetCookie ? ['always'] : [])),
+    ...cookies.response(value.alwaysSetCookie),
     ...responseHeaders.map((name, i) =>
       directive('auth_request_set', `$authHeader${i}`, `$upstream_http_${name.toLowerCase().replaceAll('-', '_')}`),
     ),
@@ -196,7 +206,7 @@ function renderAuthLocation(value: ExternalAuth, target: Argument, context: Rend
     directive('proxy_pass_request_headers', 'on'),
     ...renderMethodAndHeaders(value, context),
     ...renderRequestBodySizes(proxySettings),
-    ...renderResponseBuffers(buffers),
+    ...renderResponseBuffers(buffers, settings),
     directive('proxy_request_buffering', proxySettings.requestBuffering),
     ...(value.keepalive === undefined ? [directive('proxy_http_version', proxySettings.httpVersion)] : []),
     directive('proxy_ssl_server_name', 'on'),

@@ -11,6 +11,7 @@ import { hasLua } from '../flags/form.ts'
 import { featureOf, type RenderContext } from '../model/annotation.ts'
 import { at, inServer, type PlacedOutput } from '../model/placed-output.ts'
 import { hashWithoutRouteValues } from './as-data.ts'
+import type { AuthCookieDirectives } from './auth-cookies.ts'
 import { cors } from './cors.ts'
 import { renderCors } from './cors-render.ts'
 import { errorHandling } from './default-backend.ts'
@@ -18,13 +19,17 @@ import { renderGlobalErrorPages } from './error-pages.ts'
 import { renderModsecurityOptOut } from './modsecurity.ts'
 
 /** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
-export function renderSignin(url: Argument, context: RenderContext): readonly PlacedOutput[] {
+export function renderSignin(
+  url: Argument,
+  cookies: AuthCookieDirectives,
+  context: RenderContext,
+): readonly PlacedOutput[] {
   // `featureOf` returns the location's parsed annotations of one group, here those for CORS.
   const corsSettings = featureOf(context.location.features, cors)
   const children = [
     directive('internal'),
     ...renderModsecurityOptOut(context.settings, context.options),
-    directive('add_header', 'Set-Cookie', '$auth_cookie'),
+    ...cookies.response(/* always */ false),
     ...(corsSettings === undefined ? [] : renderCors(corsSettings, context).location),
     renderEscapedRequestUri(context),
     directive('return', 302, url),

@@ -2,34 +2,12 @@
 // parses the annotations, and by external-auth-render.ts.
 
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { parseNginxArguments } from '../../language/values/values.ts'
-import type { UpstreamSettings } from './backend-protocol.ts'
-
-/**
- * The proxy settings of a location, with defaults applied. Timeouts are in seconds, and sizes in nginx syntax, such as
- * `8k`.
- */
-export interface ProxyAnnotations {
-  readonly connectTimeout: number
-  readonly sendTimeout: number
-  readonly readTimeout: number
-  readonly bodySize: string
-  readonly clientBodyBufferSize: string
-  readonly buffering: 'on' | 'off'
-  readonly buffersNumber: number
-  readonly bufferSize: string
-  readonly busyBuffersSize: string
-  readonly maxTempFileSize: string
-  readonly requestBuffering: 'on' | 'off'
-  readonly httpVersion: '1.0' | '1.1'
-  readonly cookieDomain: string
-  readonly cookiePath: string
-  readonly nextUpstream: string
-  readonly nextUpstreamTimeout: number
-  readonly nextUpstreamTries: number
-  readonly redirectFrom: string
-  readonly redirectTo: string
-}
+import { flattenDirectives, mayContainDirective } from '../../language/syntax/snippet.ts'
+import type { Settings } from '../config-map/registry.ts'
+import type { RenderContext } from '../model/annotation.ts'
+import { handWrittenDirectives, ownSnippetDirectives } from './as-data.ts'
+import { type UpstreamSettings, upstreamModuleOf } from './backend-protocol.ts'
+import { type ProxyAnnotations, responseBufferRows, settingRows } from './protocol-table.ts'
 
 /** Renders the request body directives. The location for auth subrequests uses them too. */
 export function renderRequestBodySizes(value: ProxyAnnotations): ConfigNode[] {
@@ -39,40 +17,32 @@ export function renderRequestBodySizes(value: ProxyAnnotations): ConfigNode[] {
   ]
 }
 
-/** Renders the directives for timeouts, buffering, the HTTP version, cookie rewriting and retries. */
-export function renderProxy(value: ProxyAnnotations): ConfigNode[] {
-  return [
-    directive('proxy_connect_timeout', `${value.connectTimeout}s`),
-    directive('proxy_send_timeout', `${value.sendTimeout}s`),
-    directive('proxy_read_timeout', `${value.readTimeout}s`),
-    ...renderResponseBuffers(value),
-    directive('proxy_max_temp_file_size', literal(value.maxTempFileSize)),
-    directive('proxy_request_buffering', value.requestBuffering),
-    directive('proxy_http_version', value.httpVersion),
-    directive('proxy_cookie_domain', ...(parseNginxArguments(value.cookieDomain) ?? ['off']).map(interpolated)),
-    directive('proxy_cookie_path', ...(parseNginxArguments(value.cookiePath) ?? ['off']).map(interpolated)),
-    directive('proxy_next_upstream', ...value.nextUpstream.split(' ').map(literal)),
-    directive('proxy_next_upstream_timeout', value.nextUpstreamTimeout),
-    directive('proxy_next_upstream_tries', value.nextUpstreamTries),
-  ]
+/** Renders the `template` cells. Those of HTTP are in every location, because a snippet may use `proxy_pass`. */
+export function renderTemplateSettings(value: ProxyAnnotations, context: RenderContext): ConfigNode[] {
+  const modules = new Set(['proxy', upstreamModuleOf(context)] as const)
+  return [...modules].flatMap((module) =>
+    settingRows.flatMap((row) => row[module].template?.(value, context.settings) ?? []),
+  )
 }
 
-/** Renders the response buffer directives. The location for auth subrequests uses them too. */
-export function renderResponseBuffers(value: ProxyAnnotations): ConfigNode[] {
-  return [
-    directive('proxy_buffering', value.buffering),
-    directive('proxy_buffer_size', literal(value.bufferSize)),
-    directive('proxy_buffers', value.buffersNumber, literal(value.bufferSize)),
-    ...(value.busyBuffersSize === '' ? [] : [directive('proxy_busy_buffers_size', literal(value.busyBuffersSize))]),
-  ]
+/** Renders the `added` cells of the location's protocol, except those that a snippet may set. */
+export function renderAddedSettings(value: ProxyAnnotations, context: RenderContext): ConfigNode[] {
+  const module = upstreamModuleOf(context)
+  return settingRows.flatMap((row) => {
+    const { added, validatedWith } = row[module]
+    const directives = [added?.(value, context.settings) ?? []].flat()
+    if (directives.length === 0) return []
+    const names = new RegExp(`^(?:${directives.map(({ name }) => name).join('|')})$`)
+    if (validatedWith === undefined) return mayContainDirective(handWrittenDirectives(context), names) ? [] : directives
+    // A nested location would combine its own sizes with the inherited ones.
+    const withNested = [...handWrittenDirectives(context), ...flattenDirectives(ownSnippetDirectives(context))]
+    return [names, validatedWith].some((pattern) => mayContainDirective(withNested, pattern)) ? [] : directives
+  })
 }
 
-export function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
-  return [
-    directive('grpc_connect_timeout', `${value.connectTimeout}s`),
-    directive('grpc_send_timeout', `${value.sendTimeout}s`),
-    directive('grpc_read_timeout', `${value.readTimeout}s`),
-  ]
+/** Renders the response buffer directives of an auth subrequest. */
+export function renderResponseBuffers(value: ProxyAnnotations, settings: Settings): ConfigNode[] {
+  return responseBufferRows.flatMap(({ proxy }) => proxy.template?.(value, settings) ?? [])
 }
 
 /**

@@ -35,13 +35,12 @@ import { at } from '../model/placed-output.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { canUseRouteData } from './as-data.ts'
 import { backendProtocolFamily } from './backend-protocol.ts'
-import { renderProtocolLimits } from './protocol-limits.ts'
+import type { ProxyAnnotations } from './protocol-table.ts'
 import {
-  type ProxyAnnotations,
-  renderGrpcTimeouts,
-  renderProxy,
+  renderAddedSettings,
   renderProxyRedirect,
   renderRequestBodySizes,
+  renderTemplateSettings,
 } from './proxy-render.ts'
 import { requireKnownVariables } from './variables.ts'
 
@@ -245,18 +244,16 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
   },
   routeData: timeoutsAsRouteData,
   render: (resolved, context) => {
-    const { setHeader, location, options, settings } = context
+    const { location, options, settings } = context
     // If Lua applies the timeouts, the directives keep the defaults, so that the location can be shared.
     const luaAppliesTimeouts = timeoutsAsRouteData(resolved, context) !== undefined
     const value = luaAppliesTimeouts ? { ...resolved, ...defaultTimeouts(settings) } : resolved
-    // `setHeader` is the directive that sets request headers for the backend's protocol.
-    const isGrpc = setHeader === 'grpc_set_header'
     // `at` places directives in a section of the location. `proxy_redirect` must follow `proxy_pass`.
     return [
       at('body', ...renderRequestBodySizes(value)),
-      at('proxy', ...renderProxy(value), ...(isGrpc ? renderGrpcTimeouts(value) : [])),
+      at('proxy', ...renderTemplateSettings(value, context)),
       // Unlike `proxy`, this section is never moved to the `http` block, where it would affect every protocol.
-      at('pass', ...renderProtocolLimits(resolved, context)),
+      at('pass', ...renderAddedSettings(resolved, context)),
       at(
         'after-pass',
         ...renderProxyRedirect(value, featureOf(location.features, backendProtocolFamily), hasLua(options)),

@@ -122,6 +122,8 @@ export interface RenderContext {
   readonly tempDir: string
   /** The directive that sets a request header in this location, which depends on the backend protocol. */
   readonly setHeader: 'grpc_set_header' | 'proxy_set_header'
+  /** What the families of an extension have rendered for the location. Only built-in families get it. */
+  readonly extensionOutputs?: readonly PlacedOutput[]
   /**
    * Whether Lua applies settings such as timeouts and source ranges from the routing table, so that `render` can leave
    * them out of the directives. It can be true only if Lua routes the requests (`--routes=data`).

@@ -38,7 +38,13 @@ export type PlacedOutput =
   | { readonly kind: 'location'; readonly slot: LocationSection; readonly nodes: readonly ConfigNode[] }
   | { readonly kind: 'server'; readonly nodes: readonly ConfigNode[] }
   | { readonly kind: 'http'; readonly nodes: readonly ConfigNode[] }
-  | { readonly kind: 'request-header'; readonly name: string; readonly value: Argument }
+  | {
+      readonly kind: 'request-header'
+      readonly name: string
+      readonly value: Argument
+      /** Set if the header neither carries an identity nor was configured. A protocol may then keep the client's. */
+      readonly isDefault?: boolean
+    }
   | ({ readonly kind: 'host-redirect' } & HostRedirect)
 
 /** A redirect for one path that applies to the whole host, before nginx selects a location. */

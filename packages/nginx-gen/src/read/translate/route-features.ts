@@ -3,8 +3,8 @@
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { balancing } from '../annotations/balancing.ts'
+import type { ProxyAnnotations } from '../annotations/protocol-table.ts'
 import { proxy } from '../annotations/proxy.ts'
-import type { ProxyAnnotations } from '../annotations/proxy-render.ts'
 import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { featureOf } from '../model/annotation.ts'
 import { explicitKeysFeature } from '../model/gateway-keys.ts'

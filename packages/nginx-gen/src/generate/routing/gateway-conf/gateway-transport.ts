@@ -63,7 +63,7 @@ export function withTransport(
 
   const overriding: ConfigNode[] = [...auth.body]
   if (compression !== undefined) overriding.push(...renderCompressionOverride(compression, options.modules))
-  if (hasAction) overriding.push(...renderActionHooks(features, settings))
+  if (hasAction) overriding.push(...renderActionHooks(features, settings, fromAnnotations.body))
   overriding.push(...pass.body)
   const overriddenNames = overriding.flatMap((node) => ('name' in node ? node.name : []))
 
@@ -175,9 +175,17 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
  * authentication must see the client's original headers. It is changed in the rewrite phase instead in two cases: under
  * `satisfy any`, where a Lua access handler would admit every client, and if a snippet controls access.
  */
-function renderActionHooks(features: FeatureValues, settings: Settings): readonly (Directive | LuaBlock)[] {
+function renderActionHooks(
+  features: FeatureValues,
+  settings: Settings,
+  fromAnnotations: readonly ConfigNode[],
+): readonly (Directive | LuaBlock)[] {
+  // A location has only one header filter, so it also runs that of `auth-url`.
+  const otherFilters = fromAnnotations.flatMap((node) =>
+    node.kind === 'lua' && node.name === 'header_filter_by_lua_block' ? node.code : [],
+  )
   const responseHooks = [
-    lua('header_filter_by_lua_block', 'kubewire.gateway.change_response()'),
+    lua('header_filter_by_lua_block', ['kubewire.gateway.change_response()', ...otherFilters].join('\n')),
     lua('body_filter_by_lua_block', 'return kubewire.gateway.watch_body()'),
   ]
   if (featureOf(features, sourceRanges).satisfy === 'any' || snippetControlsAccess(settings))
