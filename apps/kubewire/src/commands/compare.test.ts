@@ -37,5 +37,13 @@ it.each([
   [{}, 0],
 ])('exits with 1 only while a change needs a setting: %j', (change, code) => {
   const report = createComparisonReporter('json', { writeStdout() {}, writeStderr() {} })
-  expect(report({ counts: { same: 1, different: 0, notCompared: 0 }, changes: [change] }, [])).toBe(code)
+  expect(report({ counts: { same: 1, different: 0, notCompared: 0 }, different: [], changes: [change] }, [])).toBe(code)
+})
+
+it.each([
+  [[{ isCorrection: true }], 0],
+  [[{ isCorrection: true }, { intended: 'link' }], 1],
+])('with the differences %j exits with %i', (different, code) => {
+  const report = createComparisonReporter('json', { writeStdout() {}, writeStderr() {} })
+  expect(report({ counts: { same: 0, different: 1, notCompared: 0 }, different, changes: [] }, [])).toBe(code)
 })

@@ -17,7 +17,7 @@ export const comparisonFlags = {
 /**
  * Returns a function that prints a comparison and returns the exit code. The format is validated now, before the slow
  * comparison starts. The exit code is a failure if a result differs or could not be compared, if a setting is needed to
- * keep today's behaviour, or if input was unreadable.
+ * keep today's behaviour, or if input was unreadable. A correction is no failure.
  *
  * @throws UsageError when the format is unknown
  */
@@ -34,7 +34,8 @@ export function createComparisonReporter(
     // `changes` lists the known differences between the running version and Kubewire. One with a `setting` needs a
     // ConfigMap key or a flag to keep the old behaviour.
     const needsSetting = result.changes.some(({ setting }) => setting)
-    const differs = result.counts.different > 0 || result.counts.notCompared > 0 || needsSetting
+    const differs =
+      result.different.some(({ isCorrection }) => !isCorrection) || result.counts.notCompared > 0 || needsSetting
     return code === exitCode.ok && differs ? exitCode.findings : code
   }
 }

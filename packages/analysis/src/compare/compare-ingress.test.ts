@@ -434,3 +434,73 @@ it.each([
     cause.endsWith('corrected'),
   ])
 })
+
+const fastcgiSite = (more = '') => site(more).replace('proxy_pass http://', 'fastcgi_pass ')
+const fastcgi = { 'backend-protocol': 'FCGI' }
+const limits = { 'proxy-buffer-size': '16k', 'proxy-next-upstream': 'off', 'proxy-next-upstream-timeout': '9' }
+const token = '/.well-known/acme-challenge/a'
+
+function otherIngress(name, year, annotations, ruleHost, services) {
+  const paths = Object.entries(services).map(([path, to]) => ({
+    path,
+    pathType: path === '/' ? 'Prefix' : 'Exact',
+    backend: { service: { name: to, port: { number: 80 } } },
+  }))
+  const [, one] = objects(annotations, { rules: [{ host: ruleHost, http: { paths } }] })
+  return { ...one, metadata: { ...one.metadata, name, creationTimestamp: `${year}-01-01T00:00:00Z` } }
+}
+const withSolver = [
+  ...objects({ 'server-alias': 'alias.test' }),
+  otherIngress('solver', 2026, {}, 'alias.test', { [token]: 'tea' }),
+]
+const solverSite = (to) =>
+  ingressNginxServer(
+    'alias.test',
+    ingressNginxLocation(`= ${token}`, to) + ingressNginxLocation('/', 'upstream-default-backend'),
+  )
+const withCanaryOf = (year) => [
+  ...['tea', 'next', 'api'].map((name) => service(`shop/${name}`)),
+  otherIngress('front', 2025, {}, host, { '/': 'tea', '/api': 'api' }),
+  otherIngress('copy', year, { canary: 'true' }, host, { '/': 'next', '/api': 'api' }),
+]
+const withSnippet = (text) => [
+  ...objects(grpc),
+  {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace: 'ingress-nginx', name: 'ingress-nginx-controller' },
+    data: { 'location-snippet': text },
+  },
+]
+
+it.each([
+  ['gRPC', grpcSite(), objects({ ...grpc, ...limits }), []],
+  ['FastCGI', fastcgiSite('fastcgi_param HTTP_A b;'), objects({ ...fastcgi, ...limits, 'upstream-vhost': 'a' }), []],
+  ['a solver on an alias', site() + solverSite('shop-tea-80'), withSolver, []],
+  ['an older canary', site(), withCanaryOf(2024), []],
+  ['a solver with another backend', site() + solverSite('shop-old-80'), withSolver, ['another backend']],
+  ['a missing path beside a newer canary', site(), withCanaryOf(2026), ['another backend']],
+  [
+    'a limit of the file',
+    fastcgiSite('fastcgi_connect_timeout 9s;'),
+    objects(fastcgi),
+    ['fastcgi_connect_timeout differs'],
+  ],
+  [
+    'a limit of a snippet',
+    grpcSite(),
+    withSnippet('grpc_next_upstream_tries 9;'),
+    ['grpc_next_upstream_tries differs'],
+  ],
+  [
+    'a rule of the file',
+    grpcSite('if ($http_a) { return 403; }'),
+    objects(grpc),
+    ['only nginx.conf has a rule for some of these requests'],
+  ],
+])('tells corrections from other differences for %s', (_, servers, input, others) => {
+  const { different, notCompared } = compare(servers, input)
+  const groups = [...different, ...notCompared]
+  expect(causes(groups.filter(({ isCorrection }) => !isCorrection))).toEqual(others)
+  expect(groups).not.toEqual([])
+})

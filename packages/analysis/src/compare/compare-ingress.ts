@@ -43,6 +43,7 @@ import {
 } from './comparison.ts'
 import { type ConfigSimulationResult, createConfigSimulator, defaultServerPort } from './config-simulator.ts'
 import { simulateIngressNginxLua } from './controller-lua.ts'
+import { correction, findCorrectedRouting, isCorrectedDirective, type ResultPair } from './corrections.ts'
 import { explainDirectiveDifference } from './directive-causes.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directive-differences.ts'
 import { luaSettingDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
@@ -210,7 +211,8 @@ function luaAssumingEndpoints(model: Model): LuaPort {
 function compareHost(samples: HostRequests, simulators: Simulators, context: IngressCompareContext): SampleResult[] {
   // Caches the directive differences, which are the same for all requests that reach the same locations.
   const differencesByLocations = new Map<string, readonly DirectiveDifference[]>()
-  return simulateHost(samples, simulators).flatMap(({ requestText, runningResult, kubewireResult, finding }) => {
+  return simulateHost(samples, simulators).flatMap((pair) => {
+    const { requestText, runningResult, kubewireResult, finding } = pair
     const sample = {
       subject: samples.hostname,
       question: requestText,
@@ -219,7 +221,11 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
     }
     const uncertainty = runningResult.uncertainty ?? kubewireResult.uncertainty
     if (uncertainty !== undefined) return { verdict: 'not compared' as const, cause: uncertainty, witness: sample }
-    if (finding !== undefined) return explainRequestDifference(finding, runningResult, kubewireResult, context)
+    const corrected = findCorrectedRouting(samples.hostname, pair, context)
+    if (finding !== undefined)
+      return corrected
+        ? correction(corrected, sample)
+        : explainRequestDifference(finding, runningResult, kubewireResult, context)
     const locationsKey = runningResult.directivesCacheKey + kubewireResult.directivesCacheKey
     const differences =
       differencesByLocations.get(locationsKey) ??
@@ -227,17 +233,33 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
         isReportable(one, context),
       )
     differencesByLocations.set(locationsKey, differences)
-    if (differences.length > 0)
-      return differences.map((one) => explainDirectiveDifference(one, sample, context, runningResult))
-    return compareSnippetRules(runningResult, kubewireResult, sample)
+    return corrected && differences.length > 0
+      ? correction(corrected, sample)
+      : explainDirectives(differences, pair, sample, context)
   })
 }
 
+/** Returns the results for a request whose outcomes agree. */
+function explainDirectives(
+  differences: readonly DirectiveDifference[],
+  pair: ResultPair,
+  sample: ComparedSample,
+  context: IngressCompareContext,
+): readonly SampleResult[] {
+  const results = differences.map((one) =>
+    isCorrectedDirective(one, pair, context)
+      ? correction(one.name, { ...sample, running: one.running, kubewire: one.kubewire })
+      : explainDirectiveDifference(one, sample, context, pair.runningResult),
+  )
+  if (!results.every((result) => 'isCorrection' in result)) return results
+  // A correction must not hide a rule that cannot be compared.
+  const ofSnippets = compareSnippetRules(pair.runningResult, pair.kubewireResult, sample)
+  return results.length > 0 && ofSnippets.verdict === 'same' ? results : [ofSnippets]
+}
+
 /** One request from one client address, with the result of each nginx.conf. */
-interface SimulatedPair {
+interface SimulatedPair extends ResultPair {
   readonly requestText: string
-  readonly runningResult: ConfigSimulationResult
-  readonly kubewireResult: ConfigSimulationResult
   /** The first difference between the two outcomes, if there is any. */
   readonly finding: RequestFinding | undefined
 }
@@ -299,12 +321,14 @@ function printResult({ uncertainty, accessPath }: ConfigSimulationResult): strin
 }
 
 /**
- * Reports whether a directive difference should be listed. Two are omitted, because the report covers them elsewhere:
+ * Reports whether a directive difference should be listed. Some are omitted, because the report covers them elsewhere:
  *
  * - the header X-Original-Forwarded-Host, if the running nginx.conf does not set it (listed as a change of 1.13);
+ * - a FastCGI parameter that only the running nginx.conf has (listed as a limitation);
  * - `real_ip` directives with SSL passthrough (listed as a limitation).
  */
 function isReportable({ name, running }: DirectiveDifference, { options }: InferredController): boolean {
   if (name.endsWith(' x-original-forwarded-host')) return running !== notSet
+  if (name.startsWith('fastcgi_param ')) return running === notSet
   return !(options.sslPassthrough && name.includes('real_ip'))
 }

@@ -26,6 +26,8 @@ export interface DifferenceCause {
   readonly cause: string
   /** The documentation link, if the difference is intended. */
   readonly intended?: string
+  /** Set if Kubewire corrects a bug of the running program. That does not fail the comparison. */
+  readonly isCorrection?: boolean
   /** How the running version behaves, if a known change between versions explains the difference. */
   readonly known?: string
   readonly fix?: string
@@ -131,7 +133,10 @@ export function buildComparison(
 
 function groupByCause(disagreements: readonly Disagreement[]): readonly CauseGroup[] {
   const groups: CauseGroup[] = []
-  for (const members of groupBy(disagreements, ({ cause, known }) => `${cause} ${known}`).values()) {
+  for (const members of groupBy(
+    disagreements,
+    ({ cause, known, isCorrection }) => `${cause} ${known} ${isCorrection}`,
+  ).values()) {
     const { verdict: _verdict, witness: _witness, explainedBy: _explainedBy, ...cause } = members[0] as Disagreement
     groups.push({ ...cause, witnesses: members.map(({ witness }) => witness) })
   }

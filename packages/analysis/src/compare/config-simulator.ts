@@ -51,6 +51,10 @@ export interface ConfigSimulationResult {
   readonly uncertainty: string | undefined
   /** The Ingress that the matched location belongs to. */
   readonly matchedIngress: ObjectRef | undefined
+  /** The path of that Ingress's rule. */
+  readonly rulePath: string | undefined
+  /** Always false for the running nginx.conf, in which snippets are not marked. */
+  readonly isSetBySnippet: (directive: string) => boolean
   /** A cache key: requests with the same key have the same result of `collectDirectives`. */
   readonly directivesCacheKey: string
   readonly collectDirectives: () => DirectiveValues
@@ -114,6 +118,8 @@ export function createConfigSimulator(
       outcome: trace.outcome,
       uncertainty: uncertaintyOf(trace, levels),
       matchedIngress,
+      rulePath: trace.variables['location_path'],
+      isSetBySnippet: (directive) => effectiveDirectives(levels, directive).some(({ isSnippet }) => isSnippet),
       directivesCacheKey: JSON.stringify([
         firstArgumentOf(levels, 'server_name'),
         trace.location.map(({ args }) => args),

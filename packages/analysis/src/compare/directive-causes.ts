@@ -5,7 +5,7 @@ import { settings } from '@kubewire/nginx-gen'
 import type { InferredController } from '../cluster/controllers.ts'
 import { attributeToVersionChanges, type ComparedSample, type SampleResult } from './comparison.ts'
 import type { ConfigSimulationResult } from './config-simulator.ts'
-import { type DirectiveDifference, notSet } from './directive-differences.ts'
+import type { DirectiveDifference } from './directive-differences.ts'
 import { type IngressCompareContext, improvementsLink, isCanary } from './ingress-compare-context.ts'
 
 /**
@@ -32,10 +32,7 @@ export function explainDirectiveDifference(
   runningResult?: ConfigSimulationResult,
 ): SampleResult {
   const witness = { ...sample, ...values }
-  if (
-    runningResult &&
-    (isImprovement(name, runningResult, context) || isCorrection({ name, ...values }, runningResult, context))
-  )
+  if (runningResult && isImprovement(name, runningResult, context))
     return { verdict: 'different', cause: `${name} is corrected`, intended: improvementsLink, witness }
   // Guess the ConfigMap key from the directive's name: `ssl_ciphers` gives `ssl-ciphers`.
   const candidateKeys = ['', 'use-', 'enable-'].map((prefix) => prefix + name.replaceAll('_', '-'))
@@ -70,24 +67,4 @@ function isImprovement(
   )
   // The values of a repeated directive are joined with `; `.
   return isGlobalHeader && runningResult.collectDirectives().get(directiveName)?.includes('; ') === true
-}
-
-/** Reports whether the two values are those before and after the fix of a bug in ingress-nginx's template. */
-function isCorrection(
-  { name, running, kubewire }: DirectiveDifference,
-  runningResult: ConfigSimulationResult,
-  { translation }: InferredController,
-): boolean {
-  const configured = translation.value.settings
-  if (/^grpc_set_header (?:(?:proxy-)?connection|keep-alive|transfer-encoding|upgrade)$/.test(name))
-    return kubewire === '""'
-  if (name.startsWith('error_page')) return kubewire.startsWith(`${running}_cors_`)
-  if (name === 'client_body_timeout')
-    return (
-      running === `${configured['client-body-timeout']}s` &&
-      kubewire === runningResult.collectDirectives().get('grpc_read_timeout')
-    )
-  if (name === 'grpc_buffer_size')
-    return running === (configured['grpc-buffer-size-kb'] === 0 ? notSet : `${configured['grpc-buffer-size-kb']}k`)
-  return /^fastcgi_(?:read|send)_timeout$/.test(name) && running === notSet
 }

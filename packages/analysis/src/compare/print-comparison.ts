@@ -33,7 +33,7 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
       "Settings that keep today's behaviour:",
       changes.filter(({ setting }) => setting).map(printUpgradeAdvice),
     ),
-    ...result.different.map((group) => printCause('Different', group)),
+    ...result.different.map((group) => printCause(group.isCorrection ? 'Correction' : 'Different', group)),
     ...result.notCompared.map((group) => printCause('Not compared', group)),
     printList(
       'Other changes since the running version:',

@@ -20,6 +20,10 @@ export function collectRequestDirectives({ outcome, variables }: Trace, levels: 
   const directives = new Map(all.filter(([name]) => !unusedPrefixes.some((prefix) => name.startsWith(prefix))))
   for (const [name, value] of authSubrequestDirectives(levels, variables))
     directives.set(`auth_request: ${name}`, value)
+  // Of the FastCGI parameters, this has only whether one replaces a request header.
+  const parameters = outcome.by === 'fastcgi_pass' ? effectiveDirectives(levels, 'fastcgi_param') : []
+  for (const { args, isSnippet } of parameters)
+    if (args[0]?.startsWith('HTTP_') && !isSnippet) directives.set(`fastcgi_param ${args[0]}`, 'set')
   const mirror = firstArgumentOf(levels, 'mirror')
   if (mirror !== undefined) directives.set('mirror', subrequestUrl(levels, mirror))
   // Before 1.12, ingress-nginx passes `global-rate-limit` as an argument of its Lua call. 0 means no limit.
