@@ -178,6 +178,16 @@ describe('canaries', () => {
     expect([root?.route.backend, alternatives, problems]).toEqual(['shop-milk-80', ['shop-milk-80'], []])
   })
 
+  it('that are older than their main Ingress and use the same Service disable its path', () => {
+    const { value, problems } = translate(
+      front('next', 0, ['t.example / Prefix tea'], weight),
+      front('main', 1, ['t.example / Prefix tea']),
+    )
+    const root = value.servers.find(({ host }) => host === 't.example')?.locations[0]
+    expect(root?.route.backend).toBe('upstream-default-backend')
+    expect(problems.every(({ code }) => code === 'NGX_CANARY')).toBe(true)
+  })
+
   it('without a matching main path are dropped with a problem', () => {
     const { value, problems } = translate(main, front('next', 1, ['t.example /y Prefix milk'], weight))
     expect(value.backends.some(({ name }) => name === 'shop-milk-80')).toBe(false)

@@ -15,9 +15,11 @@ const noMainPathMessage = 'expected an ordinary Ingress with the same host, path
 
 /**
  * Removes from each canary the paths and the default backend that repeat those of a main Ingress. Flagger and Argo
- * Rollouts copy them all, and rename only the Service that they release. A canary that renames none gets a warning.
+ * Rollouts copy them all, and rename only the Service that they release.
+ *
+ * COMPAT: a canary that renames none is a mistake, and is treated as in ingress-nginx (see `isCanaryOnly`).
  */
-export function withoutCopiedPaths(ingresses: readonly ParsedIngress[], problems: Problem[]): readonly ParsedIngress[] {
+export function withoutCopiedPaths(ingresses: readonly ParsedIngress[]): readonly ParsedIngress[] {
   if (!ingresses.some((parsed) => parsed.isCanary)) return ingresses
   const mainKeys = new Set(
     ingresses.flatMap((parsed) =>
@@ -34,11 +36,7 @@ export function withoutCopiedPaths(ingresses: readonly ParsedIngress[], problems
       const user = paths.find(({ location }) => location.backend === (reference.name ?? ''))
       return user === undefined ? [] : { ...reference, field: `${user.location.field}.backend` }
     })
-    if (backendRefs.length === 0) {
-      const field = parsed.paths[0]?.location.field ?? defaultBackendField
-      problems.push(unattachedProblem(parsed, field, 'the canary names only the backends of its main Ingress'))
-    }
-    return { ...parsed, paths, backendRefs }
+    return backendRefs.length === 0 ? parsed : { ...parsed, paths, backendRefs }
   })
 }
 

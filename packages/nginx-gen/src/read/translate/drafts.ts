@@ -71,8 +71,8 @@ export interface BackendDraft extends Backend {
   /**
    * Whether a canary Ingress created the backend, so that it is reachable only as the canary of another backend.
    *
-   * COMPAT: the oldest Ingress that uses a Service port creates its backend. If that is a canary, a newer Ingress
-   * with the same Service port and path, but another path type, loses that path (controller.go, NoServer).
+   * COMPAT: the oldest Ingress that uses a Service port creates its backend. If that is a canary, the paths of a newer
+   * main Ingress with the same Service port are unreachable (controller.go, NoServer).
    */
   isCanaryOnly: boolean
   /**

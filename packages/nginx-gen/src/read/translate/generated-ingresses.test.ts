@@ -104,11 +104,8 @@ describe.each([
     expect(model.backends.flatMap(({ alternatives }) => alternatives)).toEqual(['shop-next-80'])
   })
 
-  it.each([
-    ['a mistyped path', { '/': 'next', '/apy': 'api' }],
-    ['copying every path', mainPaths],
-  ])('gets one warning for %s', (_, services) => {
-    const { pathsOf, problems } = withCanary(services)
+  it('gets a warning for a mistyped path', () => {
+    const { pathsOf, problems } = withCanary({ '/': 'next', '/apy': 'api' })
     expect([pathsOf(host), problems.length]).toEqual([mainPaths, 1])
   })
 })

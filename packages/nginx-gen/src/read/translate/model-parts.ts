@@ -113,7 +113,7 @@ export function translateHosts(
   }: { readonly defaultBackend: Backend; readonly endpointSlicesOf: EndpointSliceLookup },
   problems: Problem[],
 ): TranslatedHosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
-  const ingresses = withoutCopiedPaths(withUniqueBackendNames(acceptedIngresses), problems)
+  const ingresses = withoutCopiedPaths(withUniqueBackendNames(acceptedIngresses))
   const backends = collectBackends(ingresses, defaultBackend, context, endpointSlicesOf, problems)
   const catchAllLocation = ingressReader(undefined)
   // A draft is a server that the next two calls may still modify.
