@@ -1,11 +1,6 @@
 // The settings and request headers of each backend protocol, from the table that nginx.conf is rendered from.
 
-import {
-  type HeaderCell,
-  headerRows,
-  type SettingCell,
-  settingRows,
-} from '../../packages/nginx-gen/src/read/annotations/protocol-table.ts'
+import { type HeaderCell, headerRows, type SettingCell, settingRows } from '@kubewire/nginx-gen/internal'
 import { page, table } from './registry-pages.ts'
 
 const modules = ['proxy', 'grpc', 'fastcgi'] as const
