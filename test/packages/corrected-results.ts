@@ -306,7 +306,7 @@ export const correctedKinds: readonly CorrectedKind[] = [
     name: "a headless Service's `targetPort`",
     wrongIn: through060,
     withoutTrigger: triggers.withoutHeadlessTargetPorts,
-    directions: [{ subjects: ['loadCluster'], asked: 'toReach', wrong: ['passes'], right: ['fails'] }],
+    directions: [{ subjects: ['loadCluster'], asked: 'toReach', wrong: ['passes', 'throws'], right: ['fails'] }],
     reason: 'Its name resolves to the Pods, and kube-proxy has no rule that maps the port.',
   },
   {
@@ -337,7 +337,7 @@ export const correctedKinds: readonly CorrectedKind[] = [
   {
     name: "the controller's version",
     wrongIn: through060,
-    withoutTrigger: triggers.withoutIngressNginxImage,
+    withoutTrigger: triggers.withoutSnippetsOfIngressNginx,
     directions: ingressIsServed,
     reason: 'ingress-nginx accepts Lua in snippets, and before 1.12 annotations of every risk.',
   },

@@ -216,12 +216,9 @@ export function withoutSecondController(object: Fields): Fields | undefined {
   return args.some((arg) => /^--controller-class=(?!k8s\.io\/ingress-nginx$)/.test(String(arg))) ? undefined : object
 }
 
-export function withoutIngressNginxImage(object: Fields): Fields {
-  return withoutEntries(
-    object,
-    'spec.template.spec.containers',
-    (key, value) => key === 'image' && String(value).includes('ingress-nginx/controller'),
-  )
+export function withoutSnippetsOfIngressNginx(object: Fields, all: readonly Fields[]): Fields {
+  const images = valuesAt(all, 'spec.template.spec.containers.image')
+  return images.some((image) => String(image).includes('ingress-nginx/controller')) ? withoutSnippets(object) : object
 }
 
 /** Removes the annotations whose directives changed after 0.6.0. */

@@ -4,7 +4,6 @@
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { simulateController } from '@kubewire/nginx-gen/internal'
-import { ingressDoubts } from '../cluster/request-doubts.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { explainOtherController } from '../engine/web/other-controller.ts'
@@ -59,8 +58,7 @@ export function explainIngress(
     httpRequest.headers ?? [],
     parseConnectionEnd(client.expandedText, client.snapshot).ip.text,
   )
-  const controller = resolveCluster(input, { ingress: options }).controller()
-  const { snapshot, translation } = controller
+  const { snapshot, translation } = resolveCluster(input, { ingress: options }).controller()
   // The translation has the controller's model of the nginx configuration, and the problems found while building it.
   const { value: model, problems } = translation
   // There is one branch for each weighted backend. `gatewayTrace` is set only if a Gateway got the request.
@@ -103,6 +101,6 @@ export function explainIngress(
     trace,
     explanation: { ...explanation, what: explanation.what + caveat, steps },
     problems: [...input.problems, ...problems, ...predictSnippetFaults(snapshot, translation)],
-    notes: [...client.notes, ...ingressDoubts(controller, request, decision).map(({ what }) => what)],
+    notes: client.notes,
   }
 }
