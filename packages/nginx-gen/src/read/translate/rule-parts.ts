@@ -148,7 +148,7 @@ export function hostOf(rule: { readonly host?: string }): string {
 }
 
 /** Normalizes a rule's path: an empty path becomes `/`, and every type other than Exact becomes Prefix. */
-export function normalizePath(path: IngressPath): { readonly path: string; readonly pathType: 'Exact' | 'Prefix' } {
+function normalizePath(path: IngressPath): { readonly path: string; readonly pathType: 'Exact' | 'Prefix' } {
   return { path: path.path || '/', pathType: path.pathType === 'Exact' ? 'Exact' : 'Prefix' }
 }
 
