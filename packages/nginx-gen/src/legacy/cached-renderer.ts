@@ -6,6 +6,7 @@
 
 import { deepEqual } from '@kubewire/kube-model'
 import { defaultCertificateFile, type StateRendererOptions } from '../control/quarantine/state-options.ts'
+import { applyTransform } from '../generate/nginx-conf/apply-transform.ts'
 import { createRenderer } from '../generate/nginx-conf/render.ts'
 import type { RunningSettingsClasses } from '../generate/routing/classes/kept-classes.ts'
 import { createRoutedRenderer, type RoutedConfig } from '../generate/routing/render-routed.ts'
@@ -83,5 +84,5 @@ function withoutRoutingTable(text: string): RoutingFields {
 }
 
 function printTransformed(tree: ConfigTree, extension: Extension | undefined, model: Model): string {
-  return printConfig(extension?.transform?.(tree, model) ?? tree)
+  return printConfig(applyTransform(extension, tree, model))
 }

@@ -9,6 +9,7 @@
 // `Model` is the translated cluster that is rendered: its servers, backends and Gateways. An `extension` is the user's
 // `--extension` module, whose `transform` may edit the tree of nginx.conf.
 
+import { applyTransform } from '../../generate/nginx-conf/apply-transform.ts'
 import { recordsPassthroughSessions } from '../../generate/nginx-conf/passthrough-sessions.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
@@ -137,7 +138,7 @@ function renderAndPutRoutes(
   if (!usesSettingsClasses) {
     // Nothing is added later, so nginx.conf is complete, and its text serves as its ID.
     const tree: ConfigTree = baseConfig?.renderWithClasses([]) ?? staticRenderer.render(model, paths)
-    const text = printConfig(extension?.transform?.(tree, model) ?? tree)
+    const text = printConfig(applyTransform(extension, tree, model))
     return { id: text, printWithClasses: () => text, model, routingTableHosts: new Set(), classes: [] }
   }
   outputs.putRoutingEntries(baseConfig.routingTable, baseConfig.usedSettingsClasses.values())
