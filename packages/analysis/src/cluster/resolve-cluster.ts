@@ -9,6 +9,7 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type ControllerSetting, type InferredController, inferController, otherNginxClasses } from './controllers.ts'
 import { type ClusterCorefile, type Corefile, resolveCorefile } from './corefile.ts'
+import { findDnsOutage } from './dns-outage.ts'
 import { type Doubt, denialDoubts, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
 import { type ClusterNetworks, resolveNetworks } from './networks.ts'
 import { packetDoubts, type TestedPacket } from './packet-doubts.ts'
@@ -41,6 +42,8 @@ export interface SimulatedCluster extends KnownObjects {
     /** About a request to the main controller. */
     request(request: SimulatedRequest): readonly Doubt[]
     query(query: TestedQuery): Promise<readonly Doubt[]>
+    /** About any query to the cluster DNS. */
+    dnsOutage(): Doubt | undefined
     packet(packet: TestedPacket): readonly Doubt[]
     /** About an answer that relies on these objects. */
     objects(objects: readonly ObjectRef[]): readonly Doubt[]
@@ -57,6 +60,7 @@ export function resolveCluster(input: Input, settings: ClusterSettings = {}): Si
   const known = { input, isComplete }
   const isClassRequested = ingress.ingressClass !== undefined
   const dns = once(() => resolveCorefile(input.snapshot, settings.corefile, settings.dnsPlugins))
+  const dnsOutage = once(() => (settings.corefile ? undefined : findDnsOutage(input, dns())))
   const controllerWith = (userOptions: IngressOptions): InferredController =>
     inferController(input, { userOptions, isComplete, assumesSnippets })
   const controller = once(() => controllerWith(ingress))
@@ -81,7 +85,11 @@ export function resolveCluster(input: Input, settings: ClusterSettings = {}): Si
     replacement: (defaults = []) => inferController(input, { userOptions: ingress, isComplete, defaults }),
     doubts: {
       request: (request) => requestDoubts(known, controller(), request, isClassRequested),
-      query: (query) => queryDoubts(known, dns().runnable, query),
+      query: async (query) => {
+        const outage = query.hasOwnCorefile ? undefined : dnsOutage()
+        return outage ? [outage] : queryDoubts(known, dns().runnable, query)
+      },
+      dnsOutage,
       packet: (packet) => packetDoubts(known, packet),
       objects: (objects) => invalidObjectDoubts(known, objects),
       endpoints: (service) => unknownPodDoubts(known, service),

@@ -39,9 +39,12 @@ export async function runQueryScenario(
   const doubts = new Map<string, readonly Doubt[]>()
   for (const stage of stagesOf(input, scenario, scenario.steps)) {
     const cluster = resolveCluster(stage.input, { isComplete })
+    // The default Corefile stands in for the cluster's server, so it shares that server's outage.
+    const outage = written.corefile === undefined && !usesCorefile ? cluster.doubts.dnsOutage() : undefined
     for (const [index, { q: question, expect }] of (stage.keys.queries ?? []).entries()) {
       const { rcode = 'NOERROR', answer, answerCount = answer?.length } = expect
       doubts.set(`${stage.prefix}queries[${index}]`, [
+        ...(outage ? [outage] : []),
         ...(await cluster.doubts.query({ question, hasOwnCorefile: !usesCorefile })),
         ...(rcode !== 'NOERROR' || answerCount === 0 ? cluster.doubts.denial() : []),
       ])

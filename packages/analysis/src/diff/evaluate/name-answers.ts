@@ -25,7 +25,7 @@ const apiServerService: Service = {
 /** Returns the Services of both sides whose name has an address only on the old side. */
 export function findLostNames(before: SimulatedCluster, after: SimulatedCluster): readonly LostName[] {
   // The kubernetes plugin can select objects by label, so with a declared Corefile any change may lose a name.
-  const isUnchanged = deepEqual(before.dns().runnable, after.dns().runnable)
+  const isUnchanged = deepEqual(before.dns().runnable, after.dns().runnable) && !after.doubts.dnsOutage()
   if (isUnchanged && !after.dns().runnable.text.includes('labels')) return []
   const kept = sortedObjects(after.input.snapshot.services).filter(
     ({ metadata, spec }) =>
@@ -46,11 +46,18 @@ export function findLostNames(before: SimulatedCluster, after: SimulatedCluster)
 const nameOf = ({ metadata }: Service, zone: string): string => `${metadata?.name}.${metadata?.namespace}.svc.${zone}`
 
 function queryServices(
-  { input, dns, networks }: SimulatedCluster,
+  { input, dns, networks, doubts }: SimulatedCluster,
   services: readonly Service[],
   zone: string,
 ): readonly AccessAnswer[] {
   const { runnable, source } = dns()
+  const outage = doubts.dnsOutage()
+  if (outage)
+    return services.map((service) => ({
+      outcome: 'not-admitted',
+      text: `gets no reply: ${outage.what}`,
+      objects: [outage.object ?? [], refOf(service, 'Service')].flat(),
+    }))
   const snapshot = { ...input.snapshot, services: snapshotOf([apiServerService, ...input.snapshot.services]).services }
   const { server } = createClusterDns(withServiceNamespaces(snapshot), runnable)
   try {

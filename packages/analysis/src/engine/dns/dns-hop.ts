@@ -93,8 +93,9 @@ function interpretLookup(
     ]
   const [hop, ...rest] =
     step.lookup.addresses.length > 0 ? resolvedPlan(context, step) : unresolvedPlan(context, step, intendedServiceRef)
+  const outage = context.cluster.doubts.dnsOutage()
   // `steps` are the simulated queries, which the hop shows as its details.
-  return [{ ...hop, steps: step.lookup.steps }, ...rest]
+  return [...(outage ? [unknownHop('dns', outage)] : []), { ...hop, steps: step.lookup.steps }, ...rest]
 }
 
 function resolvedPlan(context: ExplainContext, { from, target, lookup }: StepInputs['name']): LookupPlan {
