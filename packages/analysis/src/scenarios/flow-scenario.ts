@@ -24,13 +24,21 @@ export function resolveFlowScenario(
   )
   const scenario = withScenarioObjects({ ...written, config }, objects)
   const doubts = new Map<string, readonly Doubt[]>()
-  for (const stage of stagesOf(input, scenario, scenario.steps)) {
+  const writtenStages = [written, ...(written.steps ?? [])]
+  for (const [stageIndex, stage] of stagesOf(input, scenario, scenario.steps).entries()) {
     const cluster = resolveCluster(stage.input, { isComplete })
     for (const [index, flow] of (stage.keys.flows ?? []).entries()) {
       const { verdict = 'accept', dnat } = flow.expect
       const denial = verdict !== 'accept' || dnat?.length === 0 ? cluster.doubts.denial() : []
-      doubts.set(`${stage.prefix}flows[${index}]`, [...cluster.doubts.packet(flow), ...denial])
+      // An empty placeholder would turn "goes to these endpoints" into "no rule matches".
+      const [placeholder] = writtenStages[stageIndex]?.flows?.[index]?.expect.dnat ?? []
+      const emptied = placeholder && verdict === 'accept' && dnat?.length === 0 ? [noEndpointsDoubt(placeholder)] : []
+      doubts.set(`${stage.prefix}flows[${index}]`, [...cluster.doubts.packet(flow), ...emptied, ...denial])
     }
   }
   return { scenario, doubts }
+}
+
+function noEndpointsDoubt(placeholder: string): Doubt {
+  return { what: `${placeholder} has no ready endpoint`, fix: 'correct its name or port, or expect dnat: []' }
 }
