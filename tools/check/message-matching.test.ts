@@ -24,7 +24,7 @@ const exceptions = [
   ],
   [/coredns-ts\/src\/process\/daemon-log|dns-core\/src\/server\/query-dns/, "the log lines have CoreDNS's format"],
   [
-    /input\/read-manifests|lint\/run-lint|manifests\/src\/files\/validate-object/,
+    /cluster\/doubt|input\/read-manifests|lint\/run-lint|manifests\/src\/files\/validate-object/,
     "they look for a variable in the user's own text, which the message quotes",
   ],
   [/shorten-explanation|print-diagnosis|hop-path/, 'they only omit text that repeats'],
