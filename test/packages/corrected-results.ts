@@ -330,7 +330,8 @@ export const correctedKinds: readonly CorrectedKind[] = [
     name: 'a second ingress controller',
     wrongIn: through060,
     withoutTrigger: triggers.withoutSecondController,
-    directions: ingressIsServed,
+    // lint skipped the annotations of an Ingress that it took for the other controller's.
+    directions: [...ingressIsServed, { subjects: ['lint'], asked: 'call', wrong: ['exit 0'], right: ['exit 1'] }],
     reason:
       'An IngressClass selects its controller by --controller-class, and each controller reads only its own ConfigMap.',
   },
