@@ -11,7 +11,7 @@ function snapshotFor(protocol) {
 
 it.each([
   ['HTTPS', 'proxy_pass https:'],
-  ['GRPC', 'grpc_pass grpc:'],
-])('nginxConfig() for %s differs from that for HTTP only in the scheme, as in stored snapshots', (protocol, pass) => {
+  ['GRPC', 'grpc_next_upstream_tries 3;\n    grpc_pass grpc:'],
+])('nginxConfig() for %s differs from that for HTTP only in the directives of its protocol', (protocol, pass) => {
   expect(snapshotFor(protocol)).toBe(snapshotFor('HTTP').replace('proxy_pass http:', pass))
 })
