@@ -36,6 +36,7 @@ describe('a solver Ingress', () => {
     ['an alias', aliased(host), 'main.test'],
     ['a wildcard alias', aliased('*.org'), 'main.test'],
     ['a regex alias', aliased('~^a\\.example\\.org$'), 'main.test'],
+    ['a regex alias with a repetition', aliased('~^.+\\.example\\.org$'), 'main.test'],
     ['a wildcard host', site('*.example.org'), 'b.example.org'],
     ['the catch-all', site(''), 'other.test'],
   ])('adds its path to one name of %s', (_, provider, otherName) => {
@@ -74,6 +75,8 @@ describe('a solver Ingress', () => {
   it.each([
     ['it has an ordinary path', [aliased(host), solver({}, '/page')]],
     ['it has a setting for the whole host', [aliased(host), solver({ 'ssl-ciphers': 'HIGH' })]],
+    ['a regex alias matches only its domain', [aliased('~^\\d+\\.example\\.org$'), solver()]],
+    ['a regex alias is too costly to run', [aliased('~^.*.*.*.*.*\\.org$'), solver()]],
     ['the wildcard is two labels above', [site('*.org'), solver()]],
     ['a route has the name before the catch-all', [site(''), solver(), httpRoute('r', { hostnames: [host] })]],
   ])("gets no other server's paths if %s", (_, objects) => {

@@ -3,10 +3,11 @@
 // as an alias, under its wildcard or as its www redirect, or else the catch-all server.
 
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { compileNativePattern } from '../../language/values/native-pattern.ts'
 import { affinity } from '../annotations/affinity.ts'
 import { backendProtocolFamily } from '../annotations/backend-protocol.ts'
 import { redirect } from '../annotations/redirect.ts'
-import { aliasPatterns, gatewayHostnamePattern, matchesHost } from '../claims/name-pattern.ts'
+import { aliasPatterns, gatewayHostnamePattern, mayOverlap, type ServerNamePattern } from '../claims/name-pattern.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { Model } from '../model/model.ts'
@@ -88,9 +89,22 @@ function createProviderLookup(
   return (name) => {
     const beforeRoutes = exactAliases.get(name) ?? hosts.get(wildcardOf(name))?.host
     if (beforeRoutes !== undefined) return beforeRoutes
-    const afterRoutes = patterns.find((one) => matchesHost(one, name))?.host ?? (hasCatchAll ? catchAllHost : undefined)
+    const alias = patterns.find((one) => matchesName(one, name) !== false)
+    if (alias !== undefined && matchesName(alias, name) === undefined) return undefined
+    const afterRoutes = alias?.host ?? (hasCatchAll ? catchAllHost : undefined)
     return afterRoutes === undefined || mayHaveRoute(name, context) ? undefined : afterRoutes
   }
+}
+
+/** A regex alias runs for each solver in each translation. */
+const maxRegexSteps = 1e6
+
+/** Returns `undefined` for a regex that is too costly to run, or that JavaScript cannot compile. */
+function matchesName(pattern: ServerNamePattern, name: string): boolean | undefined {
+  const mayMatch = pattern.match === 'unclaimed' || mayOverlap(pattern, { name, match: 'exact' })
+  if (!mayMatch || pattern.match !== 'regex') return mayMatch
+  const { regex, worstCaseSteps } = compileNativePattern(pattern.name.slice(1), /* ignoresCase */ true)
+  return worstCaseSteps(name.length) <= maxRegexSteps ? regex?.test(name) : undefined
 }
 
 /** Routes are resolved after Ingresses, so this goes by their hostnames alone. */
@@ -100,7 +114,7 @@ function mayHaveRoute(name: string, { snapshot, options }: ReadContext): boolean
   const routes = [httpRoutes, grpcRoutes, tlsRoutes].flatMap((ofKind) => [...(ofKind ?? [])])
   return routes.some(({ spec }) => {
     const hostnames = spec?.hostnames ?? []
-    return hostnames.length === 0 || hostnames.some((one) => matchesHost(gatewayHostnamePattern(one), name))
+    return hostnames.length === 0 || hostnames.some((one) => matchesName(gatewayHostnamePattern(one), name))
   })
 }
 
