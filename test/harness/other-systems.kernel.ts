@@ -19,7 +19,11 @@ const systems = [
   {
     name: 'macOS',
     setUp: 'export NODE_OPTIONS="--require \\"$PWD/test/harness/as-macos.cjs\\""',
-    files: ['ingress-ts/src/sessions/sessions.test', 'ingress-ts/src/config/controller-options.test'],
+    files: [
+      'ingress-ts/src/sessions/sessions.test',
+      'ingress-ts/src/config/controller-options.test',
+      'ingress-ts/src/dashboards.test',
+    ],
     outcomes: ['passed', 'skipped'],
   },
   {
@@ -71,7 +75,7 @@ it.skipIf((whyNoIngress() ?? whyNoOriginals('helm', 'kubectl')) !== undefined).e
     })
     expect(exitCode, stdout + stderr).toBe(0)
     const { testResults } = JSON.parse(readFileSync(join(scratch, 'report.json'), 'utf8'))
-    const statuses = testResults.map(({ assertionResults }) => new Set(assertionResults.map(({ status }) => status)))
-    expect(statuses).toEqual(files.map(() => new Set(outcomes)))
+    const statuses = testResults.flatMap(({ assertionResults }) => assertionResults.map(({ status }) => status))
+    expect([testResults.length, new Set(statuses)]).toEqual([files.length, new Set(outcomes)])
   },
 )

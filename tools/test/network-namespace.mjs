@@ -15,5 +15,5 @@ export function inOwnNetwork(command) {
 /** Needs Linux and root. */
 export function canHaveOwnNetwork() {
   const [program, ...args] = inOwnNetwork(['true'])
-  return spawnSync(program, args).status === 0
+  return process.platform === 'linux' && spawnSync(program, args).status === 0
 }

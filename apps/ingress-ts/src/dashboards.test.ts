@@ -20,7 +20,8 @@ beforeAll(async () => {
   const metrics = createMetrics()
   const controller = createControllerMetrics(metrics, labels, '1.0.0', 'nginx')
   const page = 'Active connections: 3 \nserver accepts handled requests\n 10 9 25 \nReading: 0 Writing: 1 Waiting: 2 \n'
-  registerNginxMetrics(metrics, labels, [{ fetchStubStatus: async () => page, masterPid: () => process.pid }])
+  const masterPid = () => (process.platform === 'linux' ? process.pid : undefined)
+  registerNginxMetrics(metrics, labels, [{ fetchStubStatus: async () => page, masterPid }])
   const requests = createRequestMetrics(metrics, {
     ...{ labels, perHost: true, perUndefinedHost: false, reportsStatusClasses: false, excludedMetrics: [] },
     ...{ timeBuckets: [0.1, 1], lengthBuckets: [100], sizeBuckets: [1000] },
