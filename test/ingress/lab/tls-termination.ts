@@ -94,7 +94,7 @@ async function change(lab: Lab, ...objects) {
   lab.apply(...objects)
   await lab.synced()
   await until(async () => (await progress(lab)).streams.isSettled)
-  await waitForOldWorkers(join(lab.runDir, 'streams'))
+  await waitForOldWorkers(lab.runDir)
 }
 
 function resolvedRefs(lab: Lab): string {
