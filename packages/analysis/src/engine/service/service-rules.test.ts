@@ -56,6 +56,23 @@ describe('internalTrafficPolicy', () => {
   ])
 })
 
+describe('topology hints', () => {
+  const endpoints = [first, second].map(({ spec: { nodeName }, status }) => ({
+    addresses: [status.podIP],
+    nodeName,
+    hints: { forNodes: [{ name: nodeName }] },
+  }))
+  const hinted = [balancer({ trafficDistribution: 'PreferSameNode' }), { ...endpointSlice('web', []), endpoints }]
+  const both = only('web-1', 'web-2')
+
+  itAnswers([...nodes, client, first, second, ...hinted], { to: 'svc/web:80' }, [
+    ["apply on the client's node", [], { from: 'pod/client' }, 'reaches web', only('web-2')],
+    ['apply on the node of a node port', [], '192.168.0.2:30080', 'reaches web', only('web-2')],
+    ['exclude no endpoint behind a load balancer', [], `${lb}:80`, 'reaches web', both],
+    ['exclude none for a client without a node', [deployment('job')], { from: 'deploy/job' }, 'reaches web', both],
+  ])
+})
+
 describe('externalTrafficPolicy', () => {
   const local = balancer({ externalTrafficPolicy: 'Local' })
   const cause = 'at service: Service web spec.externalTrafficPolicy'

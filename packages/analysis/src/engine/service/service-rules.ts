@@ -50,8 +50,10 @@ export function simulateServiceRules(
   const { spec = {} } = service
   const policyField = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
   const { node, isNodeKnown, furtherNodes } = chooseNodes(context, call, endpoints, spec[policyField] === 'Local')
-  const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
-  const traces = [trace, ...furtherNodes.map((name) => traceService(context, call, port, slices, name))]
+  // Topology hints select endpoints by the node that the packet enters. If that may be any node, none is excluded.
+  const usedSlices = isNodeKnown && entryNodeOf(context, call) !== undefined ? slices : slices.map(withoutHints)
+  const trace = traceService(context, call, port, usedSlices, isNodeKnown ? node : undefined)
+  const traces = [trace, ...furtherNodes.map((name) => traceService(context, call, port, usedSlices, name))]
   const steps = explainPacket(trace).steps ?? []
   const dnatPackets = traces
     .flatMap(({ outcomes }) => outcomes)
@@ -70,6 +72,10 @@ export function simulateServiceRules(
       : undefined) ??
     forwardingHop(simulation, port, trace)
   return { hop, reachedEndpoints: reachedEndpoints.length > 0 ? reachedEndpoints : endpoints, isSnat }
+}
+
+function withoutHints(slice: EndpointSlice): EndpointSlice {
+  return { ...slice, endpoints: (slice.endpoints ?? []).map(({ hints: _, ...endpoint }) => endpoint) }
 }
 
 /** The nodes whose rules are simulated. */
