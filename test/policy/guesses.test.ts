@@ -17,6 +17,7 @@ import {
   luaSnippet,
   namespace,
   node,
+  object,
   service,
   snippetsAllowed,
   workload,
@@ -126,6 +127,59 @@ describe('an Ingress with a snippet', () => {
     [matcher('toRequireLogin', `${url}admin`)],
     [['may bypass a login', [api, login, ingress('shop/open', host, headerSnippet, { path: '/admin' })], undecided]],
   )
+})
+
+describe('an Ingress that may never reach nginx', () => {
+  const allowing = (config) => controller('nginx', { config: { ...snippetsAllowed, ...config } })
+  const elsewhere = (lines) => ({ 'server-snippet': `location /private { ${lines} }` })
+  const withSnippet = (lines, config) => [api, front(elsewhere(lines)), allowing(config)]
+  itGives(isServed, [
+    ['is undecided with a misspelt directive in another location', withSnippet('denny all;'), undecided],
+    ['is undecided with a missing semicolon there', withSnippet('auth_basic off deny all;'), undecided],
+    ['is undecided with a directive in the wrong context', withSnippet('server_name a.test;'), undecided],
+    ['is served with a valid snippet', withSnippet('deny all;'), true],
+    ['is served with a tracing directive', withSnippet('opentracing_tag id $opentracing_context_id;'), true],
+    ['is served if a module may define it', withSnippet('echo a;', { 'main-snippet': 'load_module echo.so;' }), true],
+    ['is served with an unused auth-snippet', [api, front({ 'auth-snippet': 'denny all;' }), allowing()], true],
+    ['is undecided with a misspelling in the ConfigMap', [api, front(), allowing(elsewhere('denny all;'))], undecided],
+    ['is served with a valid snippet in the ConfigMap', [api, front(), allowing(elsewhere('deny all;'))], true],
+    [
+      'leaves other hosts decided',
+      [api, front(), allowing(), ingress('shop/other', 'other.test', elsewhere('denny all;'))],
+      true,
+    ],
+  ])
+  itGives(isServed.slice(0, 1), [['is served with a placeholder in the snippet', withSnippet('$ACCESS_RULE;'), true]])
+
+  const validating = (version) => controller('nginx', { version, args: ['--validating-webhook=:8443'] })
+  const webhook = (fields, namespace = 'edge') => {
+    const clientConfig = { service: { namespace, name: 'admission', path: '/networking/v1/ingresses' } }
+    const webhooks = [{ name: 'validate.nginx.ingress.kubernetes.io', clientConfig, ...fields }]
+    return object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'admission', { webhooks })
+  }
+  const disabledSnippet = [api, front(headerSnippet), validating('1.11.3')]
+  const regexPrefix = [api, front({ 'use-regex': 'true' }, { path: '/(.*)' }), webhook()]
+  itGives(isServed, [
+    ['is undecided if the webhook rejects its snippet', [disabledSnippet, webhook()], undecided],
+    ['is served without the webhook', disabledSnippet, true],
+    ["is served beside another controller's webhook", [disabledSnippet, webhook({}, 'other')], true],
+    [
+      'is served if the webhook may not select it',
+      [disabledSnippet, webhook({ objectSelector: { matchLabels: { checked: 'yes' } } })],
+      true,
+    ],
+    ['is undecided if the webhook rejects its path', [regexPrefix, validating('1.12.1')], undecided],
+    ['is served if the webhook of an older version admits that path', [regexPrefix, validating('1.11.3')], true],
+  ])
+
+  const [nginx, second] = [controller('nginx'), controller('second')]
+  const misspeltClass = { ...nginx[2], spec: { controller: 'k8s.io/nginx' } }
+  itGives(isServed, [
+    ['is undecided if --controller-class matches no class', [api, front(), second.slice(0, 2), nginx[2]], undecided],
+    ['is undecided if its class names no controller', [api, front(), nginx.slice(0, 2), misspeltClass], undecided],
+    ['is served if the installed controller has another class', [api, front(), second, nginx[2]], true],
+    ['is served by its own controller beside an unmatched one', [api, front(), second.slice(0, 2), nginx], true],
+  ])
 })
 
 describe('the error page', () => {

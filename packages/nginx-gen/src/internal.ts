@@ -3,7 +3,8 @@
 
 export { admitWithOwnershipCheck } from './control/admission/admit-ingress.ts'
 export { admitRoute } from './control/admission/admit-route.ts'
-export { strictPathError } from './control/admission/standalone-checks.ts'
+export { findSnippetSyntaxError } from './control/admission/snippet-syntax.ts'
+export { strictPathError, whyManifestRejected } from './control/admission/standalone-checks.ts'
 export { planClassFinalizers } from './control/gateway/finalizer.ts'
 export type { ClusterView, PipelineChange } from './control/graph/inputs.ts'
 export { Pipeline } from './control/pipeline/pipeline.ts'
@@ -52,7 +53,7 @@ export { type DestinationQuery, parseDestinationName } from './read/destinations
 export { expandWithSearchList, parseSearchList, type SearchList } from './read/destinations/search-list.ts'
 export { configMapNamed, controllerConfigMaps } from './read/flags/controller-config-map.ts'
 export { argsOfControllerOptions } from './read/flags/from-flags.ts'
-export { inferControllerOptions } from './read/flags/infer-options.ts'
+export { type InstalledController, inferControllerOptions } from './read/flags/infer-options.ts'
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { proxyingOf } from './read/translate/route-features.ts'
 export { compareIngresses } from './read/translate/select.ts'

@@ -29,6 +29,7 @@ import {
   type UnknownSettings,
 } from './controller-doubts.ts'
 import type { KnownObjects } from './doubt.ts'
+import { findRolloutDoubts } from './rollout-doubts.ts'
 
 /** One ingress controller, with its translation of the input. */
 export interface InferredController {
@@ -108,6 +109,7 @@ function buildController(input: Input, request: ControllerRequest): InferredCont
     { ...options, ...watched.options },
     request.defaults ?? [...defaultsOf(version), ...assumed],
   )
+  const installation = { installed, ofOtherClasses, classes, isConfigMapKnown: !unknownSettings.configMap }
   return {
     snapshot,
     translation,
@@ -119,7 +121,10 @@ function buildController(input: Input, request: ControllerRequest): InferredCont
     version,
     effective,
     unknownSettings,
-    doubtfulIngresses: findDoubtfulIngresses(known, translation, unknownSettings, watched.doubts),
+    doubtfulIngresses: [
+      ...findDoubtfulIngresses(known, translation, unknownSettings, watched.doubts),
+      ...findRolloutDoubts(input, translation, installation),
+    ],
     otherWorkloads: new Set(ofOtherClasses.map(({ workload }) => printObjectRef(workload))),
   }
 }

@@ -5,6 +5,7 @@ import type { ConfigMap, KubeObject, Pod } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printObjectRef } from '../../input/environments.ts'
+import { valuesAt } from '../../input/values-at.ts'
 import { comparableContentOf, type NamedContent } from './not-modelled.ts'
 
 /** Matches the name or image of such a product. */
@@ -62,13 +63,6 @@ function proxyConfigMapsOf(workload: KubeObject): readonly string[] {
   return names.map((name) =>
     nameWithoutKustomizeHash({ kind: 'ConfigMap', metadata: { ...workload.metadata, name: String(name) } }),
   )
-}
-
-/** Follows a path through mappings and lists. These fields are not validated, so they may have any type. */
-function valuesAt(root: unknown, path: string): readonly unknown[] {
-  const descend = (values: readonly unknown[], key: string): readonly unknown[] =>
-    values.flatMap((value) => (typeof value === 'object' && value !== null ? (Reflect.get(value, key) ?? []) : []))
-  return path.split('.').reduce(descend, [root].flat())
 }
 
 /** Returns a predicate for the ConfigMaps that a proxy among `objects` uses, or that appear to configure one. */

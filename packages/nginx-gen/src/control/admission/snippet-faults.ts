@@ -8,8 +8,6 @@ import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { buildRenderModel, type RenderModel } from '../../generate/nginx-conf/render-model.ts'
 import { renderServer } from '../../generate/nginx-conf/server.ts'
 import type { Translation } from '../../generate/translate-cluster.ts'
-import { checkConfig } from '../../language/syntax/check.ts'
-import { block, type ConfigTree } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 import { type PlainNode, plainTree } from '../../language/syntax/plain.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
@@ -22,16 +20,7 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import type { Model } from '../../read/model/model.ts'
 import { hostOf } from '../../read/translate/rule-parts.ts'
 import { firstConflict } from './snippet-conflicts.ts'
-
-/** The snippet annotations and ConfigMap keys that are checked, each with its enclosing blocks, outermost first. */
-const snippetContexts: { readonly [key: string]: readonly string[] } = {
-  'http-snippet': ['http'],
-  'server-snippet': ['http', 'server'],
-  'location-snippet': ['http', 'server', 'location'],
-  'configuration-snippet': ['http', 'server', 'location'],
-  'auth-snippet': ['http', 'server', 'location'],
-  'global-auth-snippet': ['http', 'server', 'location'],
-}
+import { extendsNginx, snippetContexts, syntaxErrorIn } from './snippet-syntax.ts'
 
 /** Variables of the generated locations that snippets may read. */
 const generatedVariables = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
@@ -154,15 +143,11 @@ function snippetError(
   servedIngresses: readonly Ingress[],
   { settings, options }: Model,
 ): string | undefined {
-  // An added module or an included file can define any directive or variable, so nothing can be predicted.
-  if (/\b(?:load_module|include)\s/.test(settings['main-snippet'] + settings['http-snippet'])) return undefined
+  if (extendsNginx(settings)) return undefined
   // `renderUserSnippet` rewrites the directives of the set-misc module to Lua, as it does when nginx.conf is rendered.
   const { value, problems } = parseConfig(renderUserSnippet(text).text)
-  // Wrap the snippet in its enclosing blocks, such as `http { server { location / { ... } } }`.
-  let tree: ConfigTree = value
-  for (const name of context.toReversed()) tree = [block(name, name === 'location' ? ['/'] : [], tree)]
-  const [problem] = [...problems, ...checkConfig(tree)]
-  if (problem !== undefined) return problem.message
+  const syntaxError = problems[0]?.message ?? syntaxErrorIn(context, value)
+  if (syntaxError !== undefined) return syntaxError
   for (const directive of flattenDirectives(plainTree(value))) {
     const unknown = variableError(argumentsWithVariables(directive).join(' '), servedIngresses, { settings, options })
     if (unknown !== undefined) return unknown

@@ -23,6 +23,11 @@ export const standaloneChecks: readonly ((checked: CheckInput) => string | undef
   checkSnippetsAllowed,
 ]
 
+/** Runs the checks on an Ingress from a file, which has no UID yet. Returns the first rejection message. */
+export function whyManifestRejected(checked: CheckInput): string | undefined {
+  return standaloneChecks.filter((check) => check !== checkUid).flatMap((check) => check(checked) ?? [])[0]
+}
+
 function checkCatchAll({ ingress, options }: CheckInput): string | undefined {
   if (!options.disableCatchAll || ingress.spec?.defaultBackend === undefined) return undefined
   return 'This deployment is trying to create a catch-all ingress while DisableCatchAll flag is set to true. Remove spec.defaultBackend'

@@ -16,10 +16,11 @@ import { controllerOptionsOfArgs } from './from-flags.ts'
 import { offlineGatewayOptions } from './gateway-options.ts'
 
 /** A container that runs an ingress-nginx compatible controller. */
-interface InstalledController {
+export interface InstalledController {
   readonly workload: KubeObject
   readonly image: string
   readonly args: Partial<ControllerOptions>
+  readonly servesWebhook: boolean
 }
 
 interface InferredOptions {
@@ -125,7 +126,8 @@ function readControllers(workload: KubeObject): readonly InstalledController[] {
     const expanded = argv.map((arg) => arg.replaceAll(/\$\((\w+)\)/g, (text, name) => variables.get(name) ?? text))
     const shared = /--shared-gateways[= ](\S+)/.exec(expanded.join(' '))?.[1]?.split(',')
     const gateway = shared && { gateway: { ...offlineGatewayOptions, shared } }
-    return { workload, image, args: { ...controllerOptionsOfArgs(expanded), ...gateway } }
+    const servesWebhook = expanded.some((arg) => /^--validating-webhook(?:=.|$)/.test(arg))
+    return { workload, image, args: { ...controllerOptionsOfArgs(expanded), ...gateway }, servesWebhook }
   })
 }
 
