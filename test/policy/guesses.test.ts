@@ -106,6 +106,11 @@ describe('an Ingress with a snippet', () => {
       [withHeader, controller('nginx', { version: '1.11.3', config: { 'allow-snippet-annotations': 'true' } })],
       true,
     ],
+    [
+      'is served by a mirrored image of 1.3',
+      [withHeader, controller('nginx', { image: 'mirror.test/ingress-nginx_controller:v1.3.1' })],
+      true,
+    ],
     ['may have Lua in ingress-nginx', [withLua, allowing], true],
     [
       'may not have Lua in ingress-ts',
@@ -172,6 +177,25 @@ describe('an Ingress that may never reach nginx', () => {
     ['is served if the webhook of an older version admits that path', [regexPrefix, validating('1.11.3')], true],
   ])
 
+  const oldest = ingress('shop/a', 'other.test', {}, { to: 'api' })
+  const alsoServing = (key, other) =>
+    ingress(key, host, {}, { rules: [front(), other].flatMap(({ spec }) => spec.rules) })
+  const admitted = [api, validating(), webhook()]
+  const overlapping = [oldest, alsoServing('shop/b', oldest)]
+  itGives(isServed, [
+    ['is undecided if the webhook rejects it for the path of an older one', [admitted, overlapping], undecided],
+    ['is undecided whichever name it has', [admitted, oldest, alsoServing('shop/0', oldest)], undecided],
+    [
+      'is undecided without a namespace',
+      [admitted, app('api'), ingress('a', 'other.test', {}, { to: 'api' }), alsoServing('b', oldest)],
+      undecided,
+    ],
+    ['is served if it comes first in the files', [admitted, overlapping.toReversed()], true],
+    ['is served despite that overlap without the webhook', [api, validating(), overlapping], true],
+    ['is served if it repeats its own path', [admitted, alsoServing('shop/b', front())], true],
+    ['leaves the path of the older one decided', [admitted, front(), alsoServing('shop/b', oldest)], true],
+  ])
+
   const [nginx, second] = [controller('nginx'), controller('second')]
   const misspeltClass = { ...nginx[2], spec: { controller: 'k8s.io/nginx' } }
   itGives(isServed, [
@@ -179,6 +203,16 @@ describe('an Ingress that may never reach nginx', () => {
     ['is undecided if its class names no controller', [api, front(), nginx.slice(0, 2), misspeltClass], undecided],
     ['is served if the installed controller has another class', [api, front(), second, nginx[2]], true],
     ['is served by its own controller beside an unmatched one', [api, front(), second.slice(0, 2), nginx], true],
+  ])
+  const ofSecond = [api, front({}, { ingressClassName: 'second' }), nginx]
+  const named = (...args) => controller('second', { args: ['--ingress-class=second', ...args] })
+  itGives(isServed.slice(2), [
+    [
+      "is undecided if its controller has another's --controller-class",
+      [ofSecond, named('--controller-class=k8s.io/ingress-nginx')],
+      undecided,
+    ],
+    ['is served if each controller has its own', [ofSecond, named()], true],
   ])
 })
 

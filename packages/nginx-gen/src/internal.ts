@@ -3,6 +3,7 @@
 
 export { admitWithOwnershipCheck } from './control/admission/admit-ingress.ts'
 export { admitRoute } from './control/admission/admit-route.ts'
+export { overlapError } from './control/admission/path-overlap.ts'
 export { findSnippetSyntaxError } from './control/admission/snippet-syntax.ts'
 export { strictPathError, whyManifestRejected } from './control/admission/standalone-checks.ts'
 export { planClassFinalizers } from './control/gateway/finalizer.ts'

@@ -2,6 +2,7 @@
 
 import { type Ingress, matchesSelector, type Problem, parseSelector, printRef, refOf } from '@kubewire/kube-model'
 import type { Translation } from '@kubewire/nginx-gen'
+import type { Decision } from '@kubewire/nginx-gen/internal'
 import { hasAllOfKind } from '../input/completeness.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Doubt, KnownObjects } from './doubt.ts'
@@ -9,6 +10,8 @@ import type { Doubt, KnownObjects } from './doubt.ts'
 export interface DoubtfulIngress {
   readonly ingress: Ingress
   readonly doubt: Doubt
+  /** Selects the doubtful requests. By default, they are all that the Ingress may affect. */
+  readonly appliesTo?: (decision: Decision) => boolean
 }
 
 /** The parts of a controller's installation that the input does not show. */

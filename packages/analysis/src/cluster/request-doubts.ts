@@ -99,9 +99,9 @@ export function ingressDoubts(
   request: SimulatedRequest,
   decision: Decision,
 ): readonly Doubt[] {
-  return controller.doubtfulIngresses.flatMap(({ ingress, doubt }) =>
-    mayAffect(ingress, request, decision) ? doubt : [],
-  )
+  return controller.doubtfulIngresses
+    .filter(({ ingress, appliesTo }) => appliesTo?.(decision) ?? mayAffect(ingress, request, decision))
+    .map(({ doubt }) => doubt)
 }
 
 /** The annotations that affect every path of a host. */

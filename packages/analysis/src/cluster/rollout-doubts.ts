@@ -1,9 +1,24 @@
 // Finds the Ingresses that the simulated controller serves, although the input shows that they may never reach nginx.
 // The cluster then serves an earlier version of them, or none.
 
-import { type Ingress, type IngressClass, printRef, refOf } from '@kubewire/kube-model'
+import {
+  type Ingress,
+  type IngressClass,
+  keyOf,
+  objectKey,
+  type Problem,
+  printRef,
+  refOf,
+  withDefaultNamespace,
+} from '@kubewire/kube-model'
 import { defaultControllerOptions, type Model, type Translation } from '@kubewire/nginx-gen'
-import { findSnippetSyntaxError, type InstalledController, whyManifestRejected } from '@kubewire/nginx-gen/internal'
+import {
+  type Decision,
+  findSnippetSyntaxError,
+  type InstalledController,
+  overlapError,
+  whyManifestRejected,
+} from '@kubewire/nginx-gen/internal'
 import { printObjectRef } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { placeholderPattern } from '../input/repository-files.ts'
@@ -22,14 +37,14 @@ interface Installation {
 
 export function findRolloutDoubts(
   input: Input,
-  { value: model, accepted }: Translation,
+  { value: model, accepted, problems }: Translation,
   installation: Installation,
 ): readonly DoubtfulIngress[] {
   const { installed, isConfigMapKnown } = installation
   // An Ingress in a live cluster has been admitted.
   const needsAdmission = !input.isCluster && isConfigMapKnown && installed !== undefined && hasWebhook(input, installed)
   const sharedDoubt = configMapSnippetDoubt(model)
-  return accepted.flatMap((object) => {
+  const doubtful = accepted.flatMap((object) => {
     const ingress = input.snapshot.ingresses.get(object.name, object.namespace)
     if (ingress === undefined) return []
     const doubt =
@@ -39,17 +54,47 @@ export function findRolloutDoubts(
       sharedDoubt
     return doubt ? { ingress, doubt: { object, ...doubt } } : []
   })
+  const conflicts = needsAdmission ? problems.filter(({ code }) => code === 'NGX_CONFLICT') : []
+  return [...doubtful, ...conflicts.flatMap((conflict) => findOverlapping(input, model, conflict) ?? [])]
 }
 
-/** Doubts an assumed controller, if the one that is installed under the name of the class matches no IngressClass. */
+/** Of two Ingresses with the same host and path, the webhook rejects the one that is applied later. */
+function findOverlapping(
+  { snapshot, objects }: Input,
+  model: Model,
+  { object, related }: Problem,
+): DoubtfulIngress | undefined {
+  const [shadowed, served] = [object, related].map((ref) => ref && snapshot.ingresses.get(ref.name, ref.namespace))
+  if (shadowed === undefined || served === undefined || shadowed === served) return undefined
+  if (overlapError(model, snapshot, shadowed, model.options) === undefined) return undefined
+  const positionOf = (ingress: Ingress): number =>
+    objects.findIndex((one) => one.kind === 'Ingress' && keyOf(withDefaultNamespace(one)) === keyOf(ingress))
+  const [earlier, later] = positionOf(shadowed) < positionOf(served) ? [shadowed, served] : [served, shadowed]
+  // A shared path is served whichever of them is admitted.
+  const appliesTo = ({ server, location }: Decision): boolean => {
+    const { ingress: owner, rulePath } = location?.route ?? {}
+    const isShared = earlier.spec?.rules?.some(
+      ({ host, http }) => (host || '_') === server?.host && http?.paths?.some(({ path }) => (path || '/') === rulePath),
+    )
+    return owner !== undefined && objectKey(owner.namespace, owner.name) === keyOf(later) && !isShared
+  }
+  return {
+    ingress: later,
+    doubt: webhookDoubt(later, `it repeats a host and path of Ingress ${keyOf(earlier)}`),
+    appliesTo,
+  }
+}
+
+/** Doubts an assumed controller, if the one that is installed under the name of the class does not match it. */
 function classDoubt({ spec }: Ingress, { installed, ofOtherClasses, classes }: Installation): Doubt | undefined {
   const ingressClass = classes.find(({ metadata }) => metadata?.name === spec?.ingressClassName)
   if (installed !== undefined || ingressClass === undefined) return undefined
   const unmatched = ofOtherClasses.find(({ args }) => {
     const flags = { ...defaultControllerOptions, ...args }
-    const mayMatch =
-      flags.controllerClass.includes('$') || classes.some((one) => one.spec?.controller === flags.controllerClass)
-    return flags.ingressClass === spec?.ingressClassName && !mayMatch
+    if (flags.ingressClass !== spec?.ingressClassName || flags.controllerClass.includes('$')) return false
+    // ingress-nginx's chart leaves the default name on a second controller, which then has its own IngressClass.
+    const hasOtherClass = classes.some((one) => one.spec?.controller === flags.controllerClass)
+    return flags.ingressClass !== defaultControllerOptions.ingressClass || !hasOtherClass
   })
   if (unmatched === undefined) return undefined
   const object = refOf(ingressClass, 'IngressClass')
@@ -90,10 +135,15 @@ const isTemplate = (text: string): boolean => placeholderPattern.test(text)
 function admissionDoubt(ingress: Ingress, { options, settings }: Model): Doubt | undefined {
   if (valuesAt(ingress, 'spec.rules.http.paths.path').map(String).some(isTemplate)) return undefined
   const message = whyManifestRejected({ ingress, options, settings })
-  if (message === undefined) return undefined
+  return message === undefined ? undefined : webhookDoubt(ingress, message)
+}
+
+function webhookDoubt(ingress: Ingress, message: string): Doubt {
+  const object = refOf(ingress, 'Ingress')
   return {
-    what: `the admission webhook rejects ${printRef(refOf(ingress, 'Ingress'))}: ${message}`,
+    what: `the admission webhook rejects ${printRef(object)}: ${message}`,
     fix: "correct the Ingress, or the controller's settings",
+    object,
   }
 }
 

@@ -27,7 +27,7 @@ export interface UpgradeAdvice {
 
 /** Matches each program's container image and captures its version. `-a\w+64` is a suffix like `-amd64` or `-arm64`. */
 const imagePatterns: { readonly [P in ReplacedProgram]: RegExp } = {
-  'ingress-nginx': /(?:ingress-nginx[/-]|nginx-ingress-)controller[\w-]*:v?([01]\.\d+(?:\.\d+)?)/,
+  'ingress-nginx': /(?:ingress-nginx[/_.-]|nginx-ingress-)controller[\w-]*:v?([01]\.\d+(?:\.\d+)?)/,
   CoreDNS: /coredns:v?(1\.\d+\.\d+)/,
   'kube-proxy': /kube-proxy(?:-a\w+64)?:v?(1\.\d+\.\d+)/,
 }
