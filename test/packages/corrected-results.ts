@@ -46,6 +46,12 @@ const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
 const before060 = ['a60a79a9', '5ae877ea', 'b5726832', 'e573e0ea', '9fbab0ca']
 const through060 = [...before060, '96e21053']
 
+const ingressIsUndecided: readonly Direction[] = [
+  { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['passes'], right: ['throws'] },
+  { subjects: ['loadCluster'], asked: 'toServe', wrong: ['passes', 'fails'], right: ['throws'] },
+  { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['fails'], right: ['throws'] },
+]
+
 const ingressIsServed: readonly Direction[] = [
   { subjects: ['loadCluster'], asked: 'GET', wrong: ['403', '404'], right: byItsRules },
   { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['fails', 'throws'], right: ['passes'] },
@@ -238,11 +244,7 @@ export const correctedKinds: readonly CorrectedKind[] = [
     name: 'snippets that cannot be simulated',
     wrongIn: before060,
     withoutTrigger: triggers.withoutSnippets,
-    directions: [
-      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['passes'], right: ['throws'] },
-      { subjects: ['loadCluster'], asked: 'toServe', wrong: ['passes', 'fails'], right: ['throws'] },
-      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['fails'], right: ['throws'] },
-    ],
+    directions: ingressIsUndecided,
     reason: 'In real nginx, an included file or Lua code can answer the request, so the result is unknown.',
   },
   {
@@ -341,6 +343,20 @@ export const correctedKinds: readonly CorrectedKind[] = [
     withoutTrigger: triggers.withoutSnippetsOfIngressNginx,
     directions: ingressIsServed,
     reason: 'ingress-nginx accepts Lua in snippets, and before 1.12 annotations of every risk.',
+  },
+  {
+    name: 'an invalid directive in a snippet',
+    wrongIn: through060,
+    withoutTrigger: triggers.withoutInvalidSnippets,
+    directions: ingressIsUndecided,
+    reason: 'nginx does not load the configuration, so the cluster serves an earlier version of the Ingress, or none.',
+  },
+  {
+    name: 'an Ingress that your admission webhook rejects',
+    wrongIn: through060,
+    withoutTrigger: triggers.withoutAdmissionWebhooks,
+    directions: ingressIsUndecided,
+    reason: 'The Ingress cannot be applied, so the cluster has an earlier version of it, or none.',
   },
 ]
 

@@ -195,12 +195,18 @@ describe('an Ingress that may never reach nginx', () => {
     ['is served if it repeats its own path', [admitted, alsoServing('shop/b', front())], true],
     ['leaves the path of the older one decided', [admitted, front(), alsoServing('shop/b', oldest)], true],
   ])
+  const twins = ['shop/a', 'shop/b'].map((key) => ingress(key, host, {}, { to: 'api', path: '/api' }))
+  itGives([matcher('toServe', url, '404')], [['leaves a 404 beside an overlap decided', [admitted, twins], true]])
 
   const [nginx, second] = [controller('nginx'), controller('second')]
   const misspeltClass = { ...nginx[2], spec: { controller: 'k8s.io/nginx' } }
+  const mismatches = (answer) => [
+    ['is not served if --controller-class matches no class', [api, front(), second.slice(0, 2), nginx[2]], answer],
+    ['is not served if its class names no controller', [api, front(), nginx.slice(0, 2), misspeltClass], answer],
+  ]
+  itGives(isServed.slice(0, 2), mismatches(undecided))
+  itGives(isServed.slice(2), mismatches(false))
   itGives(isServed, [
-    ['is undecided if --controller-class matches no class', [api, front(), second.slice(0, 2), nginx[2]], undecided],
-    ['is undecided if its class names no controller', [api, front(), nginx.slice(0, 2), misspeltClass], undecided],
     ['is served if the installed controller has another class', [api, front(), second, nginx[2]], true],
     ['is served by its own controller beside an unmatched one', [api, front(), second.slice(0, 2), nginx], true],
   ])
@@ -208,9 +214,9 @@ describe('an Ingress that may never reach nginx', () => {
   const named = (...args) => controller('second', { args: ['--ingress-class=second', ...args] })
   itGives(isServed.slice(2), [
     [
-      "is undecided if its controller has another's --controller-class",
+      "is not served if its controller has another's --controller-class",
       [ofSecond, named('--controller-class=k8s.io/ingress-nginx')],
-      undecided,
+      false,
     ],
     ['is served if each controller has its own', [ofSecond, named()], true],
   ])

@@ -1,6 +1,8 @@
 // For each kind in corrected-results.ts, an object without what triggers it. `undefined` removes the object.
 
 import { isDeepStrictEqual } from 'node:util'
+import { parseSettings } from '@kubewire/nginx-gen'
+import { findSnippetSyntaxError } from '@kubewire/nginx-gen/internal'
 import { type Fields, fieldsAt, isFields, namespaceOf, textAt, valuesAt, withEdited, withoutEntries } from './fields.ts'
 
 const containerPaths = ['spec.containers', 'spec.template.spec.containers']
@@ -218,7 +220,18 @@ export function withoutSecondController(object: Fields): Fields | undefined {
 
 export function withoutSnippetsOfIngressNginx(object: Fields, all: readonly Fields[]): Fields {
   const images = valuesAt(all, 'spec.template.spec.containers.image')
-  return images.some((image) => String(image).includes('ingress-nginx/controller')) ? withoutSnippets(object) : object
+  return images.some((image) => /ingress-nginx.controller/.test(String(image))) ? withoutSnippets(object) : object
+}
+
+export function withoutInvalidSnippets(object: Fields): Fields {
+  const defaultSettings = parseSettings({}, { kind: 'ConfigMap', name: '' }).value
+  const isInvalid = (key: string, value: unknown): boolean =>
+    findSnippetSyntaxError(key.replace(/^.*\//, ''), String(value), defaultSettings) !== undefined
+  return withoutEntries(withoutEntries(object, 'data', isInvalid), 'metadata.annotations', isInvalid)
+}
+
+export function withoutAdmissionWebhooks(object: Fields): Fields | undefined {
+  return textAt(object, 'kind') === 'ValidatingWebhookConfiguration' ? undefined : object
 }
 
 /** Removes the annotations whose directives changed after 0.6.0. */

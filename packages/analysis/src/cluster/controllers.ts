@@ -90,7 +90,7 @@ function buildController(input: Input, request: ControllerRequest): InferredCont
   const [installed, ...peers] = ofClass
   // Unlike the daemon's flag, `ingressClass` here asks for whichever controller serves that class.
   const controllerClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)?.spec?.controller
-  const flags = { ...(controllerClass !== undefined && { controllerClass }), ...inferred }
+  const flags = { ...(installed === undefined && controllerClass !== undefined && { controllerClass }), ...inferred }
   const snapshot = { ...input.snapshot, ingressClasses: effectiveIngressClasses(input, objects, classes, flags) }
   // Files, and a cluster narrowed by `-n` or `-l`, are not required to contain the listeners' Secrets.
   const assumesCertificates = !input.isCluster || input.selected !== undefined
@@ -109,7 +109,7 @@ function buildController(input: Input, request: ControllerRequest): InferredCont
     { ...options, ...watched.options },
     request.defaults ?? [...defaultsOf(version), ...assumed],
   )
-  const installation = { installed, ofOtherClasses, classes, isConfigMapKnown: !unknownSettings.configMap }
+  const installation = { installed, isConfigMapKnown: !unknownSettings.configMap }
   return {
     snapshot,
     translation,

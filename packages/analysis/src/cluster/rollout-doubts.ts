@@ -3,7 +3,6 @@
 
 import {
   type Ingress,
-  type IngressClass,
   keyOf,
   objectKey,
   type Problem,
@@ -11,7 +10,7 @@ import {
   refOf,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
-import { defaultControllerOptions, type Model, type Translation } from '@kubewire/nginx-gen'
+import type { Model, Translation } from '@kubewire/nginx-gen'
 import {
   type Decision,
   findSnippetSyntaxError,
@@ -19,28 +18,24 @@ import {
   overlapError,
   whyManifestRejected,
 } from '@kubewire/nginx-gen/internal'
-import { printObjectRef } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { placeholderPattern } from '../input/repository-files.ts'
 import { valuesAt } from '../input/values-at.ts'
 import type { DoubtfulIngress } from './controller-doubts.ts'
 import type { Doubt } from './doubt.ts'
 
-/** What the input has of the controllers' installations. */
+/** What the input has of the controller's installation. */
 interface Installation {
   /** The simulated controller, unless it is only assumed. */
   readonly installed: InstalledController | undefined
-  readonly ofOtherClasses: readonly InstalledController[]
-  readonly classes: readonly IngressClass[]
   readonly isConfigMapKnown: boolean
 }
 
 export function findRolloutDoubts(
   input: Input,
   { value: model, accepted, problems }: Translation,
-  installation: Installation,
+  { installed, isConfigMapKnown }: Installation,
 ): readonly DoubtfulIngress[] {
-  const { installed, isConfigMapKnown } = installation
   // An Ingress in a live cluster has been admitted.
   const needsAdmission = !input.isCluster && isConfigMapKnown && installed !== undefined && hasWebhook(input, installed)
   const sharedDoubt = configMapSnippetDoubt(model)
@@ -48,7 +43,6 @@ export function findRolloutDoubts(
     const ingress = input.snapshot.ingresses.get(object.name, object.namespace)
     if (ingress === undefined) return []
     const doubt =
-      classDoubt(ingress, installation) ??
       (needsAdmission ? admissionDoubt(ingress, model) : undefined) ??
       snippetAnnotationDoubt(ingress, model) ??
       sharedDoubt
@@ -72,7 +66,8 @@ function findOverlapping(
   const [earlier, later] = positionOf(shadowed) < positionOf(served) ? [shadowed, served] : [served, shadowed]
   // A shared path is served whichever of them is admitted.
   const appliesTo = ({ server, location }: Decision): boolean => {
-    const { ingress: owner, rulePath } = location?.route ?? {}
+    if (location === undefined || location.isDefaultBackend) return false
+    const { ingress: owner, rulePath } = location.route
     const isShared = earlier.spec?.rules?.some(
       ({ host, http }) => (host || '_') === server?.host && http?.paths?.some(({ path }) => (path || '/') === rulePath),
     )
@@ -82,27 +77,6 @@ function findOverlapping(
     ingress: later,
     doubt: webhookDoubt(later, `it repeats a host and path of Ingress ${keyOf(earlier)}`),
     appliesTo,
-  }
-}
-
-/** Doubts an assumed controller, if the one that is installed under the name of the class does not match it. */
-function classDoubt({ spec }: Ingress, { installed, ofOtherClasses, classes }: Installation): Doubt | undefined {
-  const ingressClass = classes.find(({ metadata }) => metadata?.name === spec?.ingressClassName)
-  if (installed !== undefined || ingressClass === undefined) return undefined
-  const unmatched = ofOtherClasses.find(({ args }) => {
-    const flags = { ...defaultControllerOptions, ...args }
-    if (flags.ingressClass !== spec?.ingressClassName || flags.controllerClass.includes('$')) return false
-    // ingress-nginx's chart leaves the default name on a second controller, which then has its own IngressClass.
-    const hasOtherClass = classes.some((one) => one.spec?.controller === flags.controllerClass)
-    return flags.ingressClass !== defaultControllerOptions.ingressClass || !hasOtherClass
-  })
-  if (unmatched === undefined) return undefined
-  const object = refOf(ingressClass, 'IngressClass')
-  return {
-    what: `the --controller-class of ${printObjectRef(unmatched.workload)} does not match ${printRef(object)}`,
-    fix: `set it to ${ingressClass.spec?.controller}, or add the workload of that controller`,
-    object,
-    field: 'spec.controller',
   }
 }
 

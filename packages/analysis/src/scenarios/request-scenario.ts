@@ -68,9 +68,12 @@ function optionsOf({ flags = [], requests = [] }: IngressCase, { input, isComple
     const { value: model } = resolveCluster(input, { isComplete, ingress }).controller().translation
     return requests.some(({ host = '' }) => hasIngressHost(model, host))
   }
+  if (servesAnyHost(options)) return options
+  const { optionsFromArgs } = resolveCluster(input, { isComplete, ingress: options }).controllerOf('nginx')
+  if (optionsFromArgs !== undefined) return options
   // The files may install only another class's controller, while the scenario is about the default one.
   const ofDefaultClass = { ...options, controllerClass: 'k8s.io/ingress-nginx' }
-  return !servesAnyHost(options) && servesAnyHost(ofDefaultClass) ? ofDefaultClass : options
+  return servesAnyHost(ofDefaultClass) ? ofDefaultClass : options
 }
 
 function configMapsOf(key: string, data: ConfigMap['data']): readonly ConfigMap[] {

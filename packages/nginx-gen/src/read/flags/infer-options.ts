@@ -102,13 +102,14 @@ function controllersOfClass(
     controllerClassOf(one) === defaultControllerOptions.controllerClass
   const members = ingresses.filter((ingress) => classOf(ingress) === name)
   const usesAnnotation = members.length > 0 && members.every(({ spec }) => spec?.ingressClassName === undefined)
-  // Without the IngressClass, go by its name. ingress-nginx's chart leaves `--ingress-class=nginx` on a second
-  // controller, so the name does not count for one that has another IngressClass.
-  const mayOwnMissingClass = (one: InstalledController): boolean =>
-    declared === undefined &&
-    (hasDefaultController(one) || !classes.some(({ spec }) => spec?.controller === controllerClassOf(one)))
+  // No controller matches the IngressClass, or it is missing, so go by its name. ingress-nginx's chart leaves
+  // `--ingress-class=nginx` on a second controller, so that name does not count for one that has another IngressClass.
+  const isInstalledForClass = (one: InstalledController): boolean => {
+    if (!classes.some(({ spec }) => spec?.controller === controllerClassOf(one))) return true
+    return declared === undefined ? hasDefaultController(one) : name !== defaultControllerOptions.ingressClass
+  }
   return preferring(
-    byName.filter((one) => usesAnnotation || one.args.classByName || mayOwnMissingClass(one)),
+    byName.filter((one) => usesAnnotation || one.args.classByName || isInstalledForClass(one)),
     hasDefaultController,
   )
 }
