@@ -283,7 +283,9 @@ export function seededAttempt(random: Seeded, objects: readonly KubeObject[]): A
   if (balanced.length > 0 && random.chance(0.15)) {
     const [number, at] = [random.pick(balanced), random.integer(0, 1)]
     // The demo's load balancer has no health checks, and always chooses its one node.
-    return random.chance(0.7) && (services[number] as Service).spec?.externalTrafficPolicy !== 'Local'
+    const { externalTrafficPolicy, trafficDistribution } = (services[number] as Service).spec ?? {}
+    const dependsOnNode = externalTrafficPolicy === 'Local' || trafficDistribution !== undefined
+    return random.chance(0.7) && !dependsOnNode
       ? direct('outside', balancerOf(number), 80 + at)
       : direct('outside', demoNetwork.apiAddress, 31_000 + number * 2 + at)
   }
