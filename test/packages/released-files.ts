@@ -18,6 +18,7 @@ const untagged = [
   'e573e0ea', // 0.5.0
   '9fbab0ca',
   '96e21053', // 0.6.0
+  '3905d44f', // 0.7.0
 ]
 /** Released after 0.5.0, without a version of its own. */
 const unversioned = '9fbab0ca'

@@ -22,7 +22,8 @@ const usage = `usage: pnpm against [flags] [DIRECTORY…]
   --seeds N       the number of seeded clusters (default 10)
   --all-cases     run every conformance case, not a sample
   --no-examples   skip the release's examples and cases
-a60a79a9 is version 0.2.0, 5ae877ea is 0.3.0, b5726832 is 0.4.0, e573e0ea is 0.5.0, and 96e21053 is 0.6.0. 9fbab0ca is 0.5.0 with later fixes.
+a60a79a9 is version 0.2.0, 5ae877ea is 0.3.0, b5726832 is 0.4.0, e573e0ea is 0.5.0, 96e21053 is 0.6.0, and 3905d44f is 0.7.0.
+9fbab0ca is 0.5.0 with later fixes.
 Exits with 1 if a difference is not in corrected-results.ts, if it is open (listed as wrong today), or if a directory has nothing to compare.`
 const savedInputs = join(root, 'node_modules/.cache/against')
 
