@@ -3,8 +3,7 @@
 // it without running nginx.
 
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
-import { protectionsOf } from '@kubewire/nginx-gen/gateway'
-import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import { readProtections, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 
 /**
  * Returns the sign-in URL for a request if the same `auth-url` also protects that URL. A client without a session is
@@ -47,7 +46,10 @@ function externalAuthOf(
   const { trace, decision, features = model.plain, target } = simulateIngressesOnly(model, request)
   // The last argument of the innermost `location` directive is its path, with a leading `^` if it is a regex.
   const path = trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '') ?? ''
-  const { authUrl, satisfiesAny } = protectionsOf(model, features, path, target)
+  const { authUrl, satisfiesAny } = readProtections(
+    { features, path, server: decision.server, target },
+    model.settings,
+  ).summary
   if (authUrl === undefined || satisfiesAny) return undefined
   if (decision.location === undefined || decision.kind === 'redirected') return undefined
   const { signin } = features['external-auth'] as { readonly signin?: string }

@@ -21,7 +21,7 @@ import {
 import { annotations } from '../read/annotations/registry.ts'
 import { settings } from '../read/config-map/registry.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
-import { isAccessAnnotation } from '../read/translate/denial.ts'
+import { isAccessAnnotation } from '../read/protections/sources.ts'
 import { lostFields } from './lost-fields.ts'
 import { settingAffectsAccess } from './main-config-map.ts'
 import { entriesOf, fieldOf, matchesNoRequest } from './unread-values.ts'

@@ -4,8 +4,8 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { RouteFilter } from '@kubewire/kube-model/gateway'
 import type { Backend, Model, SimulatedRequest } from '@kubewire/nginx-gen'
-import { type GatewayTrace, type Protections, protectionsOf } from '@kubewire/nginx-gen/gateway'
-import type { RequestBranch } from '@kubewire/nginx-gen/internal'
+import type { GatewayTrace, Protections } from '@kubewire/nginx-gen/gateway'
+import { type RequestBranch, readProtections } from '@kubewire/nginx-gen/internal'
 import type { AuthPolicy, AuthRequirement } from '../clients/client.ts'
 
 /**
@@ -36,12 +36,13 @@ export function extractAccessControls(
   const path = gateway ? trace.variables['location_path'] : innermostLocationPath(trace)
   // `features` has the annotation values of the matched rule. `model.plain` has those of an Ingress without
   // annotations.
-  const protections = protectionsOf(model, features, path ?? '', target)
-  const clientAuth = decision.server?.clientAuth?.kind === 'verify' ? decision.server.clientAuth : undefined
-  // A Gateway listener's client certificate validation takes precedence over the Ingress annotations.
-  const validation = gateway?.port.clientValidation
-  const listenerMode = validation && (validation.isOptional ? 'optional_no_ca' : 'on')
-  const certificateMode = listenerMode ?? clientAuth?.verifyClient ?? 'off'
+  const { server } = decision
+  const { summary: protections, certificateMode } = readProtections(
+    { features, path: path ?? '', server, target, clientValidation: gateway?.port.clientValidation },
+    model.settings,
+    model.files,
+  )
+  const clientAuth = server?.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
   const traceEvents = new Set(trace.steps.map(({ fact }) => fact))
   const requirements: AuthRequirement[] = []
   // nginx verifies a certificate only on a TLS connection, but checks the certificate's name on plain HTTP too.

@@ -16,16 +16,16 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Location, Route } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
+import { readProtections } from '../../read/protections/path-protections.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
-import { type AccessChange, addsProtection, compareAccess, openAccess, type PathAccess } from './path-access.ts'
 import {
   createAnnotationTest,
   type HasAnnotation,
-  readAccess,
   type SettingsPair,
   withoutInheritedChanges,
   withPlaceholderChecks,
-} from './read-access.ts'
+} from './inherited-checks.ts'
+import { type AccessChange, addsProtection, compareAccess, openAccess, type PathAccess } from './path-access.ts'
 
 /**
  * Returns one result for each location of `wanted`, in order: how its access checks change, or `undefined` if they do
@@ -65,9 +65,12 @@ export function addsAccessCheck(
   { settings, options }: ReadContext,
 ): boolean {
   const accessOf = ({ features, denialReason, ingress }: ParsedIngress): PathAccess => {
-    const host = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
+    const server = {
+      clientAuth: featureOf(features, clientCertificates),
+      snippet: featureOf(features, snippets).server,
+    }
     // The annotations apply to all paths of the Ingress, so `/` stands for any of them.
-    const access = readAccess(features, '/', settings, host)
+    const access = readProtections({ features, path: '/', server }, settings)
     return denialReason === undefined
       ? access
       : withPlaceholderChecks(access, createAnnotationTest(ingress, options.annotationsPrefix))
@@ -80,7 +83,7 @@ export function addsAccessCheck(
  * requests.
  */
 function locationAccess({ features, route }: Location, server: Server, settings: Settings): PathAccess {
-  const access = readAccess(features, route.path, settings, server)
+  const access = readProtections({ features, path: route.path, server }, settings)
   const mode = sslRedirectMode(featureOf(features, sslRedirect), route.path, settings)
   // The mode `tls` redirects only if the host has a certificate.
   const redirects = mode === 'always' || (mode === 'tls' && server.certificate !== undefined)

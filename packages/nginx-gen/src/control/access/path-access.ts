@@ -1,32 +1,20 @@
-// Describes the access checks of one path, and classifies a change to them. A change that adds protection is urgent:
-// until nginx applies it, the path admits clients that it should reject. host-changes.ts and route-changes.ts call this
-// for each path.
+// Classifies a change to the access checks of one path. A change that adds protection is urgent: until nginx applies
+// it, the path admits clients that it should reject.
 
 import { deepEqual } from '@kubewire/kube-model'
+import type { PathProtections } from '../../read/protections/path-protections.ts'
+import { type AccessCheckKind, accessCheckKinds } from '../../read/protections/sources.ts'
 
-/**
- * The kinds of access check. `external` is an auth subrequest, `certificate` is a client certificate, and `snippet`
- * covers access directives such as `deny` in an Ingress's snippets.
- */
-export const accessCheckKinds = ['allowlist', 'denylist', 'basic', 'external', 'snippet', 'certificate'] as const
-
-export type AccessCheckKind = (typeof accessCheckKinds)[number]
-
-/** The checks that a client must pass to reach a path. */
-export interface PathAccess {
-  /** The configuration of each check on the path. The values are only compared for equality. */
-  readonly checks: { readonly [K in AccessCheckKind]?: unknown }
-  /** Whether passing one check is enough, as with nginx's `satisfy any`. */
-  readonly satisfiesAny: boolean
-  /** Whether the allow list contains `0.0.0.0/0`, which is the usual way to disable it. */
-  readonly allowlistAdmitsAll: boolean
-  /** Whether the `certificate` check covers only HTTPS, so that plain HTTP requests are served without one. */
-  readonly exemptsHttpFromClientCert: boolean
-}
+/** The part of a path's protections that is compared. */
+export type PathAccess = Pick<
+  PathProtections,
+  'checks' | 'mandatoryChecks' | 'satisfiesAny' | 'allowlistAdmitsAll' | 'exemptsHttpFromClientCert'
+>
 
 /** The access of a path that has no checks. */
 export const openAccess: PathAccess = {
   checks: {},
+  mandatoryChecks: {},
   satisfiesAny: false,
   allowlistAdmitsAll: false,
   exemptsHttpFromClientCert: false,
@@ -44,12 +32,16 @@ export type AccessChange = 'gained' | 'gained-on-https' | 'edited'
 /** Classifies a change. Returns `undefined` if the checks are unchanged, or if the path has no check afterwards. */
 export function compareAccess(before: PathAccess, after: PathAccess): AccessChange | undefined {
   const kinds = kindsOf(after)
-  if (kinds.length === 0) return undefined
-  if (deepEqual(before.checks, after.checks) && before.satisfiesAny === after.satisfiesAny) return undefined
-  const added = kinds.filter((kind) => isRestrictedBy(after, kind) && !isRestrictedBy(before, kind))
-  if (added.some((kind) => kind !== 'certificate') && rejectsAdmittedClient(before, after)) return 'gained'
-  // `satisfy any` does not apply to client certificates, so requiring one always adds protection.
-  if (added.includes('certificate')) return after.exemptsHttpFromClientCert ? 'gained-on-https' : 'gained'
+  const mandatory = Object.keys(after.mandatoryChecks)
+  if (kinds.length + mandatory.length === 0) return undefined
+  const hasSameChecks =
+    deepEqual(before.checks, after.checks) && deepEqual(before.mandatoryChecks, after.mandatoryChecks)
+  if (hasSameChecks && before.satisfiesAny === after.satisfiesAny) return undefined
+  const hasNewKind = kinds.some((kind) => isRestrictedBy(after, kind) && !isRestrictedBy(before, kind))
+  if (hasNewKind && rejectsAdmittedClient(before, after)) return 'gained'
+  const added = mandatory.filter((name) => !Object.hasOwn(before.mandatoryChecks, name))
+  if (added.some((name) => name !== 'certificate')) return 'gained'
+  if (added.length > 0) return after.exemptsHttpFromClientCert ? 'gained-on-https' : 'gained'
   return 'edited'
 }
 
@@ -82,12 +74,9 @@ function subsetsOf<T>(items: readonly T[]): readonly (readonly T[])[] {
   return subsets
 }
 
-/**
- * Reports whether nginx's access phase admits a client that passes exactly the checks in `passed`. Client certificates
- * are ignored here, because nginx verifies them before that phase.
- */
+/** Reports whether nginx's access phase admits a client that passes exactly the checks in `passed`. */
 function admits(access: PathAccess, passed: readonly AccessCheckKind[]): boolean {
-  const kinds = kindsOf(access).filter((kind) => kind !== 'certificate')
+  const kinds = kindsOf(access)
   const passes = (kind: AccessCheckKind): boolean =>
     passed.includes(kind) || (kind === 'allowlist' && access.allowlistAdmitsAll)
   const rangeChecks = kinds.filter((kind) => kind === 'allowlist' || kind === 'denylist')

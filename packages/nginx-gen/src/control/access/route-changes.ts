@@ -11,8 +11,9 @@ import { resolveEffectiveTarget } from '../../generate/routing/gateway-entries/t
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { GatewayModel, GatewayPort } from '../../read/model/gateway.ts'
 import { extensionRefKey, gatewayBackendName, isSetExplicitly } from '../../read/model/gateway-keys.ts'
+import { readProtections } from '../../read/protections/path-protections.ts'
+import { type HasAnnotation, type SettingsPair, withoutInheritedChanges } from './inherited-checks.ts'
 import { type AccessChange, addsProtection, compareAccess, openAccess, type PathAccess } from './path-access.ts'
-import { type HasAnnotation, readAccess, type SettingsPair, withoutInheritedChanges } from './read-access.ts'
 
 /**
  * A route as it is attached to one Gateway listener for one hostname. `policy` comes from the ConfigMap in the
@@ -126,19 +127,13 @@ function targetAccess(
 ): PathAccess {
   // `served.features` combines the ExtensionRef filters with the policy. A target with a `failure` answers an error.
   const served = resolveEffectiveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
-  const access = readAccess(served.features, match.path, settings)
+  const access = readProtections({ features: served.features, path: match.path, target, clientValidation }, settings)
   const { externalAuth: authFilter, extensions } = target.filters
   // The ExtensionRef filters of a failed target may have been meant as an access check, so the placeholder `'unusable'`
   // counts as an `external` check, one by an external authentication service. Unlike `target`, `served.target` also has
   // a `failure` if its access rules conflict.
-  const isUnusable = served.target.failure !== undefined && extensions.length > 0
-  const authFilterCheck = authFilter && { ...authFilter, backend: gatewayBackendName(authFilter.backend) }
-  const checks = {
-    ...access.checks,
-    external: authFilterCheck ?? (isUnusable ? 'unusable' : access.checks.external),
-    certificate: clientValidation?.isOptional === false ? clientValidation : undefined,
-  }
-  return { ...access, checks, exemptsHttpFromClientCert: false }
+  const isUnusable = served.target.failure !== undefined && extensions.length > 0 && authFilter === undefined
+  return isUnusable ? { ...access, checks: { ...access.checks, external: 'unusable' } } : access
 }
 
 /**

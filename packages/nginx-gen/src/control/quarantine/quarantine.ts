@@ -10,7 +10,7 @@
 // run again, and `hasReaders(name)` reports whether there still is one.
 
 import { deepEqual, type Ingress, keyOf, type Secret } from '@kubewire/kube-model'
-import { accessRestrictionPattern } from '../../read/config-map/security.ts'
+import { isProtectiveSnippet } from '../../read/protections/sources.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import type { Graph } from '../graph/graph.ts'
 import { inputName } from '../graph/inputs.ts'
@@ -181,10 +181,9 @@ export class Quarantine {
       settings['annotation-value-word-blocklist'].some((word) => snippet.includes(word))
     const forbidden = annotations.filter(([name, text]) => isSnippet(name) && isForbidden(text))
     if (forbidden.length === 0) return lastGoodVersion
-    const mayRestrictAccess = forbidden.some(
-      ([name, text]) => /\/(?:auth|modsecurity)-snippet$/.test(name) || accessRestrictionPattern.test(text),
+    const mayRestrictAccess = forbidden.some(([key, text]) =>
+      isProtectiveSnippet(key.slice(options.annotationsPrefix.length + 1), text, options.extraFamilies),
     )
-    // Serving the Ingress without such a snippet could admit clients that it is meant to reject.
     if (mayRestrictAccess) return undefined
     const kept = Object.fromEntries(annotations.filter((annotation) => !forbidden.includes(annotation)))
     return { ...lastGoodVersion, metadata: { ...lastGoodVersion.metadata, annotations: kept } }

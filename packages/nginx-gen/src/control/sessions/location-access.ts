@@ -3,12 +3,13 @@
 // request, and the other arguments come from the current configuration.
 
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { certificateSubjectToken, readAccessRequirements } from '../../read/annotations/access-requirements.ts'
 import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Location } from '../../read/model/location.ts'
 import type { RequestSession } from '../../read/model/session.ts'
+import { readProtections } from '../../read/protections/path-protections.ts'
+import { certificateSubjectToken } from '../../read/protections/session-tokens.ts'
 import { checkClientAccess, type SessionDenial } from './refusal.ts'
 import type { SessionServer } from './session-rules.ts'
 
@@ -22,9 +23,11 @@ export function checkLocation(
   const { denied, features, route } = location
   const object = route.ingress
   if (denied !== undefined || server.clientAuth?.kind === 'denied') return { cause: 'denied', object }
-  if (lacksCertificate(location, server, session, settings) || hasWrongSubject(server, session))
-    return { cause: 'certificate', object }
-  return checkClientAccess(readAccessRequirements(features, route.path, settings, server.snippet), session, object)
+  const protections = readProtections({ features, path: route.path, server }, settings)
+  const isCertificateMissing =
+    protections.certificateMode === 'on' && lacksCertificate(location, server, session, settings)
+  if (isCertificateMissing || hasWrongSubject(server, session)) return { cause: 'certificate', object }
+  return checkClientAccess(protections, session, object)
 }
 
 function lacksCertificate(
@@ -33,8 +36,6 @@ function lacksCertificate(
   session: RequestSession,
   settings: Settings,
 ): boolean {
-  const isRequired = server.clientAuth?.kind === 'verify' && server.clientAuth.verifyClient === 'on'
-  if (!isRequired) return false
   // `authMethods` includes `certificate` if the server already requested a client certificate when the session began.
   if (session.hasVerifiedCertificate || session.authMethods.includes('certificate')) return false
   if (session.protocol === 'https') return true

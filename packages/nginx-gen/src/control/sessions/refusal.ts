@@ -2,9 +2,10 @@
 // ranges and authentication that Ingresses and Gateway API routes share.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import { type AccessRequirements, addressListToken } from '../../read/annotations/access-requirements.ts'
 import { type AddressListName, evaluateAddressLists } from '../../read/annotations/address-lists.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
+import type { PathProtections } from '../../read/protections/path-protections.ts'
+import { addressListToken } from '../../read/protections/session-tokens.ts'
 
 /**
  * The reasons for ending a session. They are also the values of a metric label.
@@ -23,13 +24,16 @@ export interface SessionDenial {
   readonly object: ObjectRef | undefined
 }
 
+/** The protections that can be checked from what nginx records about a session. */
+type ClientRequirements = Pick<PathProtections, AddressListName | 'logins' | 'satisfiesAny'>
+
 /**
  * Checks a session against the requirements of a rule of `object`. Returns `undefined` if the rule admits the client.
  * `requirements.logins` has the kinds of authentication that the rule requires (`basic`, `external`), and
  * `session.authMethods` those that the client passed.
  */
 export function checkClientAccess(
-  requirements: AccessRequirements,
+  requirements: ClientRequirements,
   session: RequestSession,
   object: ObjectRef | undefined,
 ): SessionDenial | undefined {
@@ -46,7 +50,7 @@ export function checkClientAccess(
  * passed when nginx admitted it, if that list is unchanged.
  */
 function checkChangedRanges(
-  requirements: AccessRequirements,
+  requirements: ClientRequirements,
   session: RequestSession,
 ): ReturnType<typeof evaluateAddressLists> {
   const { clientAddress } = session
@@ -71,7 +75,7 @@ function checkChangedRanges(
  */
 function wasListPassedAtStart(
   list: AddressListName,
-  requirements: AccessRequirements,
+  requirements: ClientRequirements,
   { authMethods, appliedAccessChecks = [] }: RequestSession,
 ): boolean {
   // Under `satisfy any`, credentials may have admitted a client that fails the address lists. Its admission is then

@@ -4,9 +4,9 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
 import { resolveEffectiveTarget } from '../../generate/routing/gateway-entries/target-features.ts'
-import { readAccessRequirements } from '../../read/annotations/access-requirements.ts'
 import { extensionRefKey } from '../../read/model/gateway-keys.ts'
 import { printOwnerAndServices, type RequestSession } from '../../read/model/session.ts'
+import { readProtections } from '../../read/protections/path-protections.ts'
 import { checkClientAccess, type SessionDenial } from './refusal.ts'
 import type { SessionRules } from './session-rules.ts'
 
@@ -50,8 +50,6 @@ export function checkTarget(
     rules.anyServiceExists(printOwnerAndServices(route, session.services))
   )
     return { cause: 'denied', object: route }
-  const requirements = readAccessRequirements(targetResult.features, path, settings)
-  if (target.filters.externalAuth === undefined) return checkClientAccess(requirements, session, route)
-  // `logins` lists the kinds of authentication that the client must have passed.
-  return checkClientAccess({ ...requirements, logins: [...requirements.logins, 'external'] }, session, route)
+  const protections = readProtections({ features: targetResult.features, path, target }, settings)
+  return checkClientAccess(protections, session, route)
 }

@@ -20,8 +20,8 @@ import {
   type DeniedPaths,
 } from '../access/denied-paths.ts'
 import { compareHostAccess } from '../access/host-changes.ts'
+import { createAnnotationTest, type HasAnnotation, type SettingsPair } from '../access/inherited-checks.ts'
 import { type AccessChange, addsProtection } from '../access/path-access.ts'
-import { createAnnotationTest, type HasAnnotation, type SettingsPair } from '../access/read-access.ts'
 import { compareRouteAccess } from '../access/route-changes.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'

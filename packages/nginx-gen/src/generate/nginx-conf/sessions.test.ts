@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { addressListToken } from '../../read/annotations/access-requirements.ts'
+import { addressListToken } from '../../read/protections/session-tokens.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'

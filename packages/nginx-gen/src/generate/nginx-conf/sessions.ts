@@ -16,12 +16,6 @@
 import type { Cidr } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import {
-  type AccessRequirements,
-  addressListToken,
-  certificateSubjectToken,
-  readAccessRequirements,
-} from '../../read/annotations/access-requirements.ts'
 import { type AddressListName, parseRanges } from '../../read/annotations/address-lists.ts'
 import { snippetsHaveDirective } from '../../read/annotations/as-data.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
@@ -31,6 +25,8 @@ import { hasExtension } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import { at, inHttp, type PlacedOutput } from '../../read/model/placed-output.ts'
 import { requestSessionFields } from '../../read/model/session.ts'
+import { type PathProtections, readProtections } from '../../read/protections/path-protections.ts'
+import { addressListToken, certificateSubjectToken } from '../../read/protections/session-tokens.ts'
 
 /**
  * Defines `$kubewire_request` in the `http` block. All fields are joined in one variable, because each variable that
@@ -67,7 +63,7 @@ export function renderSessionDeclarations({ options }: Model): readonly ConfigNo
 export function renderSessionRecord(context: RenderContext): readonly PlacedOutput[] {
   const { location, server, settings, options } = context
   if (!tracksOpenSessions(options)) return []
-  const requirements = readAccessRequirements(location.features, location.route.path, settings, server.snippet)
+  const requirements = readProtections({ features: location.features, path: location.route.path, server }, settings)
   const addressMayChange = mayChangeAddress(context)
   // The leading `@` distinguishes a request from the other record formats.
   const fields = [
@@ -108,7 +104,7 @@ function mayChangeAddress(context: RenderContext): boolean {
  * Lua routing table get none: every change to them would otherwise cause a reload. The controller can evaluate those
  * ranges without a token, since no snippet affects them and Lua interprets them as the controller does.
  */
-function listRuleTokens(requirements: AccessRequirements, context: RenderContext): readonly string[] {
+function listRuleTokens(requirements: PathProtections, context: RenderContext): readonly string[] {
   const { clientAuth } = context.server
   const areRangesInTable =
     sourceRanges.routeData?.(featureOf(context.location.features, sourceRanges), context) !== undefined
@@ -130,11 +126,13 @@ function listRuleTokens(requirements: AccessRequirements, context: RenderContext
  * password, then the external auth service. `$kubewire_login` contains that method, or the name of a variable that
  * contains it. lua/kubewire/requests.lua reads it.
  */
-function renderUsedAuthMethod(requirements: AccessRequirements): readonly PlacedOutput[] {
-  const [firstMethod = '', secondMethod] = requirements.logins
+function renderUsedAuthMethod(requirements: PathProtections): readonly PlacedOutput[] {
+  const { allowed, denied, blocked, logins, satisfiesAny } = requirements
+  const [firstMethod = '', secondMethod] = logins
+  const identity = JSON.stringify({ allowed, denied, blocked, logins, satisfiesAny })
   // The name of a variable that is empty for an allowed address, and `firstMethod` for any other.
-  const byAddress = `kubewire_login_${hashText(JSON.stringify(requirements)).slice(0, 16)}`
-  const hasAllowList = requirements.allowed.length > 0
+  const byAddress = `kubewire_login_${hashText(identity).slice(0, 16)}`
+  const hasAllowList = allowed.length > 0
   const placed = [at('variables', directive('set', '$kubewire_login', hasAllowList ? byAddress : firstMethod))]
   if (hasAllowList) placed.push(inHttp(renderAuthMethodByAddress(`$${byAddress}`, requirements, firstMethod)))
   // If there are two methods, the second is external auth. `auth_request_set` takes effect only if nginx gets that far.
@@ -155,7 +153,7 @@ export function renderFilterAuthMethod({ options }: Model): readonly ConfigNode[
  */
 function renderAuthMethodByAddress(
   variable: string,
-  { allowed, denied, blocked }: AccessRequirements,
+  { allowed, denied, blocked }: PathProtections,
   authMethod: string,
 ): ConfigNode {
   const deniedRanges = [...parseRanges(blocked), ...parseRanges(denied)]

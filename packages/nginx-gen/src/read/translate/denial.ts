@@ -9,10 +9,10 @@ import { captureGroupNames } from '../../language/syntax/snippet.ts'
 import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { flag } from '../../language/values/values.ts'
 import { withoutCaptureNames } from '../annotations/captures.ts'
-import { annotations } from '../annotations/registry.ts'
 import { isValidPathRegex } from '../annotations/rewrite.ts'
-import { accessRestrictionPattern } from '../config-map/security.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
+import type { ExtendedOptions } from '../model/extended-options.ts'
+import { declaresProtection, isAccessAnnotation } from '../protections/sources.ts'
 import type { ReadContext } from './drafts.ts'
 import { hasTooManyCertificates } from './expanded-size.ts'
 import { findInvalidField } from './inspect-ingress.ts'
@@ -39,7 +39,9 @@ export function denialMarkerOf(ingress: Ingress): DenialMarker | undefined {
   return (ingress as { readonly [denialMarker]?: DenialMarker })[denialMarker]
 }
 
-type DenialContext = Pick<ReadContext, 'settings'> & { readonly options: ControllerOptions }
+type DenialContext = Pick<ReadContext, 'settings'> & {
+  readonly options: ControllerOptions & Partial<Pick<ExtendedOptions, 'extraFamilies'>>
+}
 
 /**
  * How closely a denial copies the rejected Ingress:
@@ -58,7 +60,8 @@ export function buildDenialIfProtected(
   mode: DenialMode = 'whole',
 ): Ingress | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
-  if (isCanary(annotationValues) || !hasAccessRules(annotationValues, context)) return undefined
+  if (isCanary(annotationValues)) return undefined
+  if (!declaresProtection(annotationValues, context.settings, context.options.extraFamilies)) return undefined
   return buildDenial(ingress, context, mode, mode === 'routed' ? undefined : hostProtectionOf(ingress, context))
 }
 
@@ -107,10 +110,9 @@ function controllerAnnotations({ metadata }: Ingress, { options }: DenialContext
 export function hostProtectionOf(ingress: Ingress, context: DenialContext): HostProtection | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
   if (annotationValues.has('auth-tls-secret')) return 'client-certificates'
-  // `accessRestrictionPattern` is a regex that finds directives such as `deny`, `auth_basic` or `return 403`.
   const restrictsHost =
     context.settings['allow-snippet-annotations'] &&
-    accessRestrictionPattern.test(annotationValues.get('server-snippet') ?? '')
+    isAccessAnnotation('server-snippet', annotationValues.get('server-snippet') ?? '')
   return restrictsHost ? 'server-snippet' : undefined
 }
 
@@ -195,31 +197,4 @@ function deniedPath(
   if (isUsable && captureGroupNames(pattern).length === 0) return { path: pattern, pathType }
   // Otherwise deny more: everything under the regex's literal prefix, such as `/api/` for `/api/(.*)`.
   return { path: regexLiteralPrefix(pattern) || '/', pathType }
-}
-
-/** The annotations that restrict access. `enable-global-auth` can only lift a restriction, so it is not one of them. */
-const accessAnnotations: ReadonlySet<string> = new Set(
-  annotations
-    .filter(({ group, protective }) => group === 'access' && protective)
-    .flatMap(({ names }) => names)
-    .filter((name) => name !== 'enable-global-auth'),
-)
-
-/** Reports whether an annotation, given by its name without the prefix and its value, restricts access. */
-export function isAccessAnnotation(name: string, text: string): boolean {
-  return accessAnnotations.has(name) || (name.endsWith('-snippet') && accessRestrictionPattern.test(text))
-}
-
-/** Reports whether an Ingress's annotations, or the ConfigMap's global authentication or allow list, protect it. */
-function hasAccessRules(
-  annotationValues: ReadonlyMap<string, string>,
-  { settings }: Pick<ReadContext, 'settings'>,
-): boolean {
-  const hasGlobalAuth =
-    settings['global-auth-url'] !== '' && flag.parse(annotationValues.get('enable-global-auth') ?? '') !== false
-  return (
-    hasGlobalAuth ||
-    settings['whitelist-source-range'].length > 0 ||
-    [...annotationValues].some(([name, text]) => isAccessAnnotation(name, text))
-  )
 }

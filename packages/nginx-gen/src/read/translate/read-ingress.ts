@@ -11,6 +11,7 @@ import { snippets } from '../annotations/snippets.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
+import { markExtensionProtections } from '../protections/sources.ts'
 import { denialMarkerOf, type HostProtection } from './denial.ts'
 import type { ParsedIngress, ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
@@ -97,9 +98,14 @@ function resolveFeatures(
 ): FeatureValues {
   // Make the paths return 503 if the controller's ConfigMap has an access restriction that could not be applied.
   annotationParser.denyIfKeysUnapplied(context.unappliedKeys ?? [])
-  const values: FamilyValues = annotationParser
+  const resolved: FamilyValues = annotationParser
     .annotatedFamilies()
     .map((family) => [family.name, annotationParser.resolve(family)] as const)
+  const { extraFamilies } = context.options
+  const values = [
+    ...resolved,
+    ...markExtensionProtections(resolved, cache.defaultFeatures, extraFamilies, annotationParser),
+  ]
   // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
   const valuesJson = JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
   // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
