@@ -5,7 +5,7 @@ import { diff, explain, readManifests } from '@kubewire/analysis'
 import { createExtension } from '@kubewire/nginx-gen'
 import { reauthorizeSession } from '@kubewire/nginx-gen/internal'
 import { describe, expect, it } from 'vitest'
-import { controllerOptions, startController } from './in-memory-controller.ts'
+import { controllerOptions, startController } from './lab/in-memory-controller.ts'
 import { configMap, gateway, gatewayApi, ingress, route, service } from './lab/objects.ts'
 
 const extension = createExtension(({ at, directive, values }) => {
