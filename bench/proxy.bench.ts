@@ -5,10 +5,12 @@
 // `pnpm bench:proxy conntrack [flows]` compares the deletion of stale UDP conntrack entries.
 // `pnpm bench:proxy flat` compares the first packet of a flow, and the removal of one of 3,000 endpoints.
 // `pnpm bench:proxy repair` measures idle CPU, and the time to repair a foreign change to the iptables rules.
+// `pnpm bench:proxy delay` measures how long a change waits in a large dual-stack cluster; proxy/delay.ts has its options.
 
 import { execFileSync } from 'node:child_process'
 import { bundleDaemon } from '../test/harness/daemon.ts'
 import { measureManyEndpoints, measureManyFlows } from './proxy/conntrack.ts'
+import { compareDelays } from './proxy/delay.ts'
 import { type KernelBackend, type KernelCosts, measureKernel } from './proxy/kernel.ts'
 import { compareLargeServices } from './proxy/large-service.ts'
 import type { LibraryCosts } from './proxy/library.ts'
@@ -27,6 +29,7 @@ const sizes = words.flatMap((word) => {
 if (words[0] === 'conntrack') await compareConntrack(Number(words[1] ?? 100_000))
 else if (words[0] === 'flat') await compareLargeServices()
 else if (words[0] === 'repair') await measureRepairs()
+else if (words[0] === 'delay') await compareDelays(words.slice(1))
 else if (words.includes('kernel')) await compareKernels(sizes.length > 0 ? sizes : [[1000, 3] as const])
 else
   await compareLibraries(

@@ -164,7 +164,7 @@ function commandOf({ program, backend }: KernelRun, cluster: CaseCluster, dir: s
 }
 
 /** A folder in which `iptables` and its like are those of the variant. */
-function programsOf(backend: KernelBackend, dir: string): string {
+export function programsOf(backend: KernelBackend, dir: string): string {
   const bin = join(dir, 'bin')
   mkdirSync(bin)
   const variant = backend === 'iptables-legacy' ? 'legacy' : 'nft'
