@@ -41,7 +41,13 @@ import {
   podNetworks,
   proxyOptionsForSetup,
 } from './packet-setup.ts'
-import { resolveDestination, resolveTestAddress, serviceReferencePattern, type TestInput } from './resolve-address.ts'
+import {
+  primaryFamilyOf,
+  resolveDestination,
+  resolveTestAddress,
+  serviceReferencePattern,
+  type TestInput,
+} from './resolve-address.ts'
 
 /** The arguments of `toDeliver`. `isSourceRewritten` says whether to expect masquerading, if that is tested. */
 interface Expectation {
@@ -89,11 +95,14 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const objects = withNodeForDaemonSets(normalizeMatcherInput(setup?.objects), setup.node)
   const { snapshot, problems } = manifestSnapshot(objects)
   const input = { objects, snapshot, problems }
-  // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.
-  const nodeAddress = setup.nodeAddresses?.[0] ?? defaultNodeAddress
-  const clientText = from.replace(/^node( +|$)/, '') || nodeAddress
-  const source = resolveTestAddress(clientText, input).ip
   if (serviceReferencePattern.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
+  const family = primaryFamilyOf(to, input)
+  // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.
+  const { nodeAddresses = [] } = setup
+  const nodeAddress =
+    nodeAddresses.find((text) => parseIp(text)?.family === family) ?? nodeAddresses[0] ?? defaultNodeAddress
+  const clientText = from.replace(/^node( +|$)/, '') || nodeAddress
+  const source = resolveTestAddress(clientText, input, family).ip
   const match = (client: Client): MatchResult => matchPacketFromClient(client, setup, input, expectation, rules)
   // A client that is not a bare IP address is either a node, or a Pod or workload.
   const isNamedClient = parseIp(from) === undefined

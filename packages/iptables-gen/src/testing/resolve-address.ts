@@ -4,8 +4,10 @@
 import {
   type ClusterSnapshot,
   type Ip,
+  type IpFamily,
   type KubeObject,
   type Problem,
+  parseIp,
   quoteFound,
   type Service,
 } from '@kubewire/kube-model'
@@ -23,11 +25,38 @@ export interface TestInput {
 /** Matches the start of a Service's name in a test, such as `svc/shop/api`. */
 export const serviceReferencePattern: RegExp = /^(?:svc|services?)\//i
 
-/** Resolves the client or destination of a test, such as `svc/tea` or `192.0.2.9:80`, to an address and port. */
-export function resolveTestAddress(text: string, input: TestInput): ConnectionEnd {
+/**
+ * Resolves the client or destination of a test, such as `svc/tea` or `192.0.2.9:80`, to an address and port. The name
+ * of a dual-stack object gives its address in `preferredFamily`, or else its primary address.
+ */
+export function resolveTestAddress(text: string, input: TestInput, preferredFamily?: IpFamily): ConnectionEnd {
   // First expand a short name or a workload to a full name such as `service/shop/tea`, and then look up its address.
   const resolved = resolveConnectionEnd(text, input)
-  return parseConnectionEnd(resolved.expandedText, resolved.snapshot)
+  const end = parseConnectionEnd(resolved.expandedText, resolved.snapshot)
+  if (preferredFamily === undefined || end.ip.family === preferredFamily) return end
+  const ip = addressesOfObject(resolved.expandedText, resolved.snapshot)
+    .map((address) => parseIp(address))
+    .find((candidate) => candidate?.family === preferredFamily)
+  return ip === undefined ? end : { ...end, ip }
+}
+
+/** Returns the addresses of the object with a full name such as `service/shop/tea:80`, and none for any other text. */
+function addressesOfObject(fullName: string, { services, pods, nodes }: ClusterSnapshot): readonly string[] {
+  const [, kind, namespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)/.exec(fullName) ?? []
+  if (kind === 'service') return services.get(name, namespace)?.spec?.clusterIPs ?? []
+  if (kind === 'pod') return (pods.get(name, namespace)?.status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
+  const nodeAddresses = kind === 'node' ? (nodes.get(name)?.status?.addresses ?? []) : []
+  return nodeAddresses.filter(({ type }) => type === 'InternalIP').flatMap(({ address }) => address ?? [])
+}
+
+/** Returns the IP family of a destination's address, or of its primary address if it is a name. */
+export function primaryFamilyOf(to: string, input: TestInput): IpFamily {
+  return resolveTestAddress(splitProtocol(to).target, input).ip.family
+}
+
+function splitProtocol(to: string): { readonly target: string; readonly protocolSuffix: string | undefined } {
+  const [, target = '', protocolSuffix] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
+  return { target, protocolSuffix }
 }
 
 interface ResolvedDestination {
@@ -48,8 +77,8 @@ export function resolveDestination(
   { source, usesLoadBalancer }: { readonly source: Ip; readonly usesLoadBalancer: boolean },
   input: TestInput,
 ): ResolvedDestination {
-  const [, target = '', protocolSuffix] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
-  const { ip: targetIp, port, protocol: serviceProtocol } = resolveTestAddress(target, input)
+  const { target, protocolSuffix } = splitProtocol(to)
+  const { ip: targetIp, port, protocol: serviceProtocol } = resolveTestAddress(target, input, source.family)
   const service = [...input.snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(targetIp.text))
   // Source ranges apply only at a load balancer IP, which manifests lack, so such a Service gets a placeholder.
   const placeholder =

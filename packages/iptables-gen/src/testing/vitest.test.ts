@@ -1,4 +1,4 @@
-import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
+import { endpointSlice, node, pod, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import './vitest.ts'
 
@@ -58,5 +58,39 @@ describe('toDeliver', () => {
     expect(() => expect(shop).not.toDeliver('10.244.1.9', '10.96.4.5:80', 'rejected')).toThrow(
       /wanted anything but rejected/,
     )
+  })
+})
+
+describe('toDeliver in a dual-stack cluster', () => {
+  const dualStack = { ipFamilies: ['IPv4', 'IPv6'], ipFamilyPolicy: 'RequireDualStack' }
+  const objects = [
+    ...shop.objects,
+    service('shop/web', { clusterIP: '10.96.4.6', clusterIPs: ['10.96.4.6', 'fd00:96::6'], ...dualStack }),
+    endpointSlice('shop/web', ['10.244.1.5']),
+    endpointSlice('shop/web', ['fd00:244::5'], { suffix: 'v6' }),
+    pod('shop/client', ['10.244.1.9', 'fd00:244::9']),
+    node('edge-2', ['192.0.2.22', '2001:db8::22']),
+  ]
+  const setup = {
+    objects,
+    node: 'node-1',
+    nodeAddresses: ['192.0.2.21', '2001:db8::21'],
+    podCidr: '10.244.0.0/16,fd00:244::/64',
+  }
+
+  it.each([
+    ['fd00:244::9', 'svc/shop/web:80', '[fd00:244::5]:8080'],
+    ['10.244.1.9', 'svc/shop/web:80', '10.244.1.5:8080'],
+    ['pod/shop/client', 'svc/web', '10.244.1.5:8080'],
+    ['pod/shop/client', '[fd00:96::6]:80', '[fd00:244::5]:8080'],
+    ['node/edge-2', '[fd00:96::6]:80/tcp', '[fd00:244::5]:8080'],
+    ['node', '[fd00:96::6]:80', '[fd00:244::5]:8080'],
+    ['fd00:244::8', 'pod/shop/client:80', 'untouched'],
+  ])('delivers %s → %s to %s', (from, to, landsOn) => {
+    expect(setup).toDeliver(from, to, landsOn)
+  })
+
+  it.each(['svc/shop/tea:80', '10.96.4.6:80'])('throws for an IPv6 client of %s, which is IPv4 only', (to) => {
+    expect(() => expect(setup).toDeliver('fd00:244::9', to, 'rejected')).toThrow('two addresses of one family')
   })
 })
