@@ -46,3 +46,19 @@ it.skipIf(whyNoProxy() !== undefined).each([
   expect(sizes.size).toBe(1)
   expect(await netns.mustRun(`${iptables}-save`)).toContain('foreign')
 })
+
+it.skipIf(whyNoProxy() !== undefined).each([
+  ['iptables-nft', 4, '127.0.0.0/8'],
+  ['iptables-legacy', 4, '127.0.0.0/8'],
+  ['ip6tables-nft', 6, '::1'],
+])("%s: loads with and without KUBE-FIREWALL, and keeps the kubelet's rule in it", async (iptables, family, range) => {
+  const netns = await createNetns('rules')
+  onTestFinished(netns.close)
+  const { text } = generateRules([], { family, localhostNodePorts: false })
+  const load = () => netns.mustRun(`${iptables}-restore`, ['--noflush', '--wait'], { input: text })
+  await load()
+  await netns.run(iptables, ['-w', '-N', 'KUBE-FIREWALL'])
+  await netns.mustRun(iptables, ['-w', '-A', 'KUBE-FIREWALL', '-d', range, '!', '-s', range, '-j', 'DROP'])
+  await load()
+  expect(await netns.mustRun(iptables, ['-w', '-S', 'KUBE-FIREWALL'])).toContain('-j DROP')
+})

@@ -12,6 +12,7 @@ import { planNftReload } from './nftables/plan-reload.ts'
 import { planRestore, type TableEdit } from './plan/plan.ts'
 import { printTableEditParts } from './plan/print-step.ts'
 import { type BuiltRuleset, createRulesetBuilder } from './proxy/build-ruleset.ts'
+import { chainNames } from './proxy/chain-names.ts'
 import type { ProxySnapshot } from './proxy/changed-inputs.ts'
 import type { Chain } from './ruleset/chain.ts'
 import { type PartGenerator, PartTable, type TablePart } from './ruleset/part-table.ts'
@@ -99,6 +100,21 @@ function createCachingRestorePrinter(family: IpFamily): (installed: Ruleset, des
   return (installed, desired) => {
     // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
     const [transaction] = planRestore(installed, withCachedRules(desired), { backend: 'legacy' })
-    return (transaction?.edits ?? []).map(printTableEdit).join('')
+    return (transaction?.edits ?? []).map(withoutEmptyFirewallChain).map(printTableEdit).join('')
+  }
+}
+
+/**
+ * Omits the creation of an empty KUBE-FIREWALL, and the jumps to it. iptables-restore cannot create a chain without
+ * flushing an existing one, and the caller may not have listed the kubelet's rules in it. The kubelet adds its own jumps.
+ */
+function withoutEmptyFirewallChain(edit: TableEdit): TableEdit {
+  if (!edit.ensures.includes(chainNames.firewall)) return edit
+  return {
+    ...edit,
+    ensures: edit.ensures.filter((name) => name !== chainNames.firewall),
+    inserts: edit.inserts.filter(
+      ({ rule: { target } }) => target?.kind !== 'jump' || target.chain !== chainNames.firewall,
+    ),
   }
 }
