@@ -245,6 +245,7 @@ it.each([
 
 const denied = (text) => `[ $1 = --version ] && echo v1.8.8 && exit; echo '${text}' >&2; exit 4`
 const readOnly = Object.assign(new Error(`EROFS: open '${maxEntries}'`), { code: 'EROFS', path: maxEntries })
+const missing = Object.assign(new Error(`ENOENT: open '${maxEntries}'`), { code: 'ENOENT', path: maxEntries })
 
 it.each([
   [
@@ -276,6 +277,11 @@ it.each([
     'read-only conntrack settings',
     { machine: { files: { [maxEntries]: readOnly } } },
     /EROFS.*nf_conntrack_max.*set conntrack.maxPerCore to 0 and the conntrack timeouts to 0s/,
+  ],
+  [
+    'a kernel without the conntrack module',
+    { machine: { files: { [maxEntries]: missing } } },
+    /ENOENT.*nf_conntrack_max.*modprobe nf_conntrack/,
   ],
   [
     'an invalid source range in a Service that changes after the first sync',
@@ -343,6 +349,11 @@ it.each([
   const { run, written, calls } = await createNode({ files })
   expect([await run(fields, '--init-only'), calls()]).toEqual([0, ''])
   expect([maxEntries, hashSize, localnet].map((path) => written[path])).toEqual(expected)
+})
+
+it('with --init-only, exits with 1 and a remedy if the conntrack module is not loaded', async () => {
+  const { run, log } = await createNode({ files: { [maxEntries]: missing } })
+  expect([await run({}, '--init-only'), log()]).toEqual([1, expect.stringContaining('modprobe nf_conntrack')])
 })
 
 const ipvs = {

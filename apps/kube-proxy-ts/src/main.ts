@@ -15,6 +15,7 @@ import {
 } from '@kubewire/iptables-gen/config'
 import { needsRouteLocalnet, unsupportedModeError } from '@kubewire/iptables-gen/internal'
 import { printProblem } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
 import { type ProxyConfigFile, readConfigFile } from './config/watch-config.ts'
 import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
@@ -69,14 +70,7 @@ async function main(argv: readonly string[]): Promise<number> {
     log.error(`${unsupportedReason}; exiting`)
     return 1
   }
-  if (flags.initOnly) {
-    await writeSysctls(configuration, log)
-    // Set `route_localnet` if NodePorts are served on IPv4 localhost. `--init-only` does not read the Node, so assume
-    // an IPv4 node with an arbitrary address. Without one, `nodePortAddresses: [primary]` would select all addresses.
-    const assumedNodeIps = detectNodeIps([], '192.0.2.1')
-    if (needsRouteLocalnet(configuration, assumedNodeIps, [4])) await writeSysctl(routeLocalnetSysctl, 1)
-    return 0
-  }
+  if (flags.initOnly) return initializeNode(configuration, log)
   log.info('Starting kube-proxy-ts', { version, kubeProxy: kubernetesVersion, nodejs: process.version })
   if (configuration.isModeDefaulted)
     log.error(
@@ -85,6 +79,20 @@ async function main(argv: readonly string[]): Promise<number> {
   if (flags.nftablesLayout === 'flat' && configuration.mode !== 'nftables')
     log.warn('Ignoring --nftables-layout=flat because the proxy mode is not nftables', { mode: configuration.mode })
   return run(flags, configuration, configFile, log)
+}
+
+async function initializeNode(configuration: ProxyConfiguration, log: Log): Promise<number> {
+  try {
+    await writeSysctls(configuration, log)
+    // Set `route_localnet` if NodePorts are served on IPv4 localhost. `--init-only` does not read the Node, so assume
+    // an IPv4 node with an arbitrary address. Without one, `nodePortAddresses: [primary]` would select all addresses.
+    const assumedNodeIps = detectNodeIps([], '192.0.2.1')
+    if (needsRouteLocalnet(configuration, assumedNodeIps, [4])) await writeSysctl(routeLocalnetSysctl, 1)
+    return 0
+  } catch (error) {
+    log.error('Exiting with an error', { err: messageOf(error), fix: suggestFix(error) })
+    return 1
+  }
 }
 
 async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<number> {
