@@ -39,6 +39,7 @@ async function startAfter(script: string, ...flags: string[]) {
   const restart = () => daemon.stop('SIGKILL').then(start)
   return {
     sh,
+    cluster,
     daemon,
     restart,
     eventually: (text: string) => expect.poll(() => sh(text), { timeout: 60_000, interval: 200 }),
@@ -150,6 +151,30 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts on a shared node', () => {
       expect(await sh('cat /proc/net/ip_tables_names 2>/dev/null || true')).toBe('')
     },
   )
+
+  it('replaces an endpoint to which a stale chain jumps in an unreadable nat table, and deletes both chains later', async () => {
+    const native = "nft 'add table ip nat; add chain ip nat vpn; add rule ip nat vpn meta skuid 7 masquerade'"
+    const flags = ['--proxy-mode=iptables', '--iptables-sync-period=1s']
+    const { sh, cluster, daemon, eventually } = await startAfter(native, ...flags)
+    const endpointChains = async () => (await sh('nft list table ip nat')).match(/(?<=chain )KUBE-SEP-\S+/g)
+    const moveEndpoint = async (address) => {
+      await cluster.put([endpointSlice('shop/web', [address])])
+      await eventually('iptables -t nat -S $(iptables -t nat -S KUBE-SERVICES | grep -o "KUBE-SVC-.*")').toContain(
+        address,
+      )
+    }
+    await eventually('nft list table ip nat').toContain('jump KUBE-SVC-')
+    const [held] = await endpointChains()
+    await sh(`iptables -t nat -N KUBE-SVL-OLD; iptables -t nat -A KUBE-SVL-OLD -j ${held}`)
+    await moveEndpoint('10.244.1.6')
+    expect(daemon.output()).not.toContain('Failed to sync')
+    expect(await sh(`iptables -t nat -S ${held}`)).toBe(`-N ${held}\n`)
+    // A chain to which nothing jumps is deleted at once.
+    await moveEndpoint('10.244.1.7')
+    await expect.poll(endpointChains, { timeout: 60_000 }).toHaveLength(2)
+    await sh('nft flush chain ip nat vpn')
+    await eventually('nft list table ip nat').not.toMatch(new RegExp(`KUBE-SVL-OLD|${held}`))
+  })
 
   it('exits with 0 and a warning if --cleanup leaves only unreferenced chains', async () => {
     const { sh, daemon } = await startAfter(unreadableTables, '--cleanup')

@@ -21,6 +21,7 @@ export {
 export { allowsForeignRules, extractChainListings, planAuditTurn } from './plan/audit.ts'
 export type { CleanupScope } from './plan/cleanup.ts'
 export { type CleanupJump, listCleanupChains, listCleanupJumps } from './plan/known-rules.ts'
+export { separateChainDeletion } from './plan/plan.ts'
 export { findNewProblems } from './proxy/new-problems.ts'
 export { nodePortAddressPredicate } from './proxy/stale-flows.ts'
 export { createUdpFlowTracker, type UdpFlowTracker } from './proxy/udp-flow-tracker.ts'

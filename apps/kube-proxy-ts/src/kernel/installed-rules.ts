@@ -46,6 +46,8 @@ export interface InstalledRulesReader {
    * the table was not unreadable, or if the last attempt is too recent.
    */
   hasNatBecomeReadable(): Promise<boolean>
+  /** Reports whether the last `toRuleset` may have missed stale chains, because nat could not be listed. */
+  mayHaveUnknownChains(): boolean
 }
 
 type TableName = 'filter' | 'nat'
@@ -56,6 +58,7 @@ export function createInstalledRulesReader(options: InstalledRulesReaderOptions)
   const loggedTables = new Set<TableName>()
   const natSchedule = createReadSchedule(clock, monitor)
   let isNatUnreadable = false
+  let mayHaveUnknownChains = false
   const tryToRead = async (table: TableName): Promise<TableReadResult> => {
     const startMs = clock.nowMs()
     const readResult = await readTable(iptables, table)
@@ -74,6 +77,7 @@ export function createInstalledRulesReader(options: InstalledRulesReaderOptions)
   const loadChains = async (table: TableName, readResult: TableReadResult, remembered: Ruleset | undefined) => {
     const rememberedTable = remembered?.tables[table]
     if (isAbandoned(readResult) && rememberedTable !== undefined) return rememberedTable
+    if (table === 'nat') mayHaveUnknownChains = readResult.kind === 'unreadable'
     if (readResult.kind === 'unreadable') return findSharedChains(table, options)
     // A table that does not exist is treated as empty.
     const { value, problems } = parseSave(readResult.kind === 'read' ? readResult.listing : '', { family })
@@ -97,6 +101,7 @@ export function createInstalledRulesReader(options: InstalledRulesReaderOptions)
         }),
       }
     },
+    mayHaveUnknownChains: () => mayHaveUnknownChains,
     async hasNatBecomeReadable() {
       if (!isNatUnreadable || !natSchedule.isDue()) return false
       return (await tryToRead('nat')).kind !== 'unreadable'

@@ -6,6 +6,8 @@
 // difference it finds.
 
 import { planRestore, printStepParts, type RestoreStep, type Ruleset } from '@kubewire/iptables-gen'
+import { separateChainDeletion } from '@kubewire/iptables-gen/internal'
+import { messageOf } from '@kubewire/kube-model/internal'
 import { createCommandQueue } from './command-queue.ts'
 import { noCommitMonitor } from './commit-monitor.ts'
 import { createInstalledRulesReader, type InstalledRules, type InstalledRulesReaderOptions } from './installed-rules.ts'
@@ -55,6 +57,12 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
     started.catch(() => {})
     return started
   }
+  let hasLoggedKeptChains = false
+  const logKeptChains = (error: unknown): void => {
+    const fields = { family: `IPv${options.family}`, err: messageOf(error) }
+    if (!hasLoggedKeptChains) options.log.info('Keeping flushed chains until the nat table can be read', fields)
+    hasLoggedKeptChains = true
+  }
   const install = async (ruleset: Ruleset, isFullSync: boolean, isRoutine: boolean): Promise<WrittenRuleCounts> => {
     const { epoch, toRuleset } = await (prefetchedRules ?? loadInstalledRules(isFullSync))
     prefetchedRules = undefined
@@ -62,7 +70,12 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
     // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
     installed = undefined
     // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
-    const writtenRuleCounts = await applySteps(planRestore(before, ruleset, { backend: options.variant }), options)
+    const plan = planRestore(before, ruleset, { backend: options.variant })
+    const { steps, deletion } = reader.mayHaveUnknownChains()
+      ? separateChainDeletion(plan)
+      : { steps: plan, deletion: undefined }
+    const writtenRuleCounts = await applySteps(steps, options)
+    if (deletion !== undefined) await applySteps([deletion], options).catch(logKeptChains)
     installed = ruleset
     // A full sync has compared every chain, like a whole round of the audit.
     if (isFullSync) verified.addAll(epoch)

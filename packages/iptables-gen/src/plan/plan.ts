@@ -83,6 +83,28 @@ export function planRestore(installed: Ruleset, wanted: Ruleset, options: PlanOp
   ]
 }
 
+/**
+ * Changes a plan to flush unused chains instead of deleting them, and returns their deletion as a step of its own. The
+ * kernel rejects a whole transaction if a chain that the plan does not know still jumps to one of them.
+ */
+export function separateChainDeletion(steps: readonly RestoreStep[]): {
+  readonly steps: readonly RestoreStep[]
+  readonly deletion: RestoreStep | undefined
+} {
+  const removals = steps.flatMap(({ edits }) => edits).filter(({ removes }) => removes.length > 0)
+  const [firstStep] = steps
+  if (firstStep === undefined || removals.length === 0) return { steps, deletion: undefined }
+  const flushInstead = (edit: TableEdit): TableEdit => ({
+    ...edit,
+    rewrites: [...edit.rewrites, { names: edit.removes, make: () => [] }],
+    removes: [],
+  })
+  return {
+    steps: steps.map((step) => ({ ...step, edits: step.edits.map(flushInstead) })),
+    deletion: buildRemoveStep(removals, firstStep.family),
+  }
+}
+
 interface ChainGroup {
   readonly table: TableName
   readonly chains: NewChainGroup
