@@ -80,6 +80,19 @@ describe('the admission webhook', () => {
     expect(bad.response).toMatchObject({ uid: 'u-1', allowed: false, status: { reason: 'BadRequest' } })
   })
 
+  it('denies a conflicting Ingress, unless the version that it replaces has the same conflict', async () => {
+    const { request: created, ...envelope } = JSON.parse(review('shop.example.org'))
+    const backend = { service: { name: 'tea', port: { number: 80 } } }
+    created.object.spec.rules[0].http = { paths: [{ path: '/', pathType: 'Prefix', backend }] }
+    const other = { ...created.object, metadata: { name: 'other', namespace: 'shop' } }
+    const isAllowed = async (oldObject) => {
+      snapshot.mockReturnValueOnce(snapshotOf([other, created.object]))
+      return JSON.parse((await ask(JSON.stringify({ ...envelope, request: { ...created, oldObject } }))).text).response
+        .allowed
+    }
+    expect([await isAllowed(null), await isAllowed(created.object)]).toEqual([false, true])
+  })
+
   it('leaves no idle connection, whose timeout could reset the next review', async () => {
     const agent = new Agent({ keepAlive: true, rejectUnauthorized: false })
     const sent = request({ host: '127.0.0.1', port: open.port, method: 'POST', agent })

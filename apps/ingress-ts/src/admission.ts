@@ -90,12 +90,14 @@ interface AdmissionReview {
     readonly uid?: string
     readonly kind?: { readonly group?: string; readonly kind?: string }
     readonly object?: Ingress
+    /** The version that an update replaces. It is null for a new object. */
+    readonly oldObject?: Ingress | null
   }
 }
 
 async function answerReview(body: string, webhook: AdmissionWebhookOptions): Promise<EndpointReply> {
   const review = parseReview(body)
-  const { uid, kind, object } = review?.request ?? {}
+  const { uid, kind, object, oldObject } = review?.request ?? {}
   const hasRequest = uid !== undefined && object !== undefined && object !== null
   if (review === undefined || !hasRequest) {
     return { status: 400, body: 'expected an AdmissionReview with a request\n' }
@@ -118,15 +120,19 @@ async function answerReview(body: string, webhook: AdmissionWebhookOptions): Pro
       configBytes: 0,
     })
   }
-  return buildReviewResponse(review, uid, await checkIngress(object, webhook))
+  return buildReviewResponse(review, uid, await checkIngress(object, oldObject ?? undefined, webhook))
 }
 
 /** Checks an Ingress against the other Ingresses of the cluster, updates the metrics, and logs a rejection. */
-async function checkIngress(object: Ingress, webhook: AdmissionWebhookOptions): Promise<Admission> {
+async function checkIngress(
+  object: Ingress,
+  previous: Ingress | undefined,
+  webhook: AdmissionWebhookOptions,
+): Promise<Admission> {
   const admit = (): Admission =>
     admitWithOwnershipCheck(
       withoutGatewayKinds(webhook.snapshot(object)),
-      object,
+      { ingress: object, previous },
       webhook.controllerOptions,
       webhook.ownershipError,
     )

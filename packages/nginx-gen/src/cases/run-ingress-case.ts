@@ -6,7 +6,7 @@
 // change the objects and send further requests. Each check is a "probe", and its result has a name such as
 // `requests[0] GET http://shop.test/`.
 
-import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
 import { admitIngress } from '../control/admission/admit-ingress.ts'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
@@ -158,8 +158,13 @@ function runAdmission(
   if (object === undefined) return skip(probe, 'needs the webhook server')
   // An object in an admission request always has a uid. The default is arbitrary.
   const uid = object.metadata?.uid ?? '6f2a5a8e-0000-4000-8000-000000000001'
+  // The manifests under test may contain the Ingress itself, which is no earlier version of it.
+  const isSameIngress = (other: Ingress): boolean =>
+    other.kind === 'Ingress' &&
+    keyOf(other) === keyOf(object) &&
+    deepEqual([other.spec, other.metadata?.annotations], [(object as Ingress).spec, object.metadata?.annotations])
   const { isAllowed, message } = admitIngress(
-    snapshotOf(objects),
+    snapshotOf(objects.filter((other) => !isSameIngress(other))),
     { ...object, metadata: { ...object.metadata, uid } },
     controllerOptionsOf(scenario),
   )

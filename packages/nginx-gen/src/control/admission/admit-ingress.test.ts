@@ -170,3 +170,40 @@ describe('the response of the admission webhook', () => {
     expect(admitIngress(snapshotOf([]), ingress(), { watchWithoutClass: true }).configBytes).toBeGreaterThan(5000)
   })
 })
+
+describe('conflicting paths', () => {
+  function site(name, services, annotations = {}) {
+    const paths = Object.entries(services).map(([path, to]) => ({
+      path,
+      pathType: 'Prefix',
+      backend: { service: { name: to, port: { number: 80 } } },
+    }))
+    return ingress({ name, annotations, spec: { rules: [{ host: 'a.example.org', http: { paths } }] } })
+  }
+  const weighted = (weight) => ({ ...canary, [`${prefix}/canary-weight`]: weight })
+  const main = site('main', { '/': 'store', '/api': 'api' })
+  const storeCanary = site('store', { '/': 'store-next', '/api': 'api' }, weighted('50'))
+  const rival = (annotations) => site('rival', { '/': 'store-other', '/api': 'api' }, annotations)
+  const copy = (annotations, more = {}) => site('copy', { '/': 'other', ...more }, annotations)
+  const otherClass = { 'kubernetes.io/ingress.class': 'traefik' }
+  const stored = copy({})
+
+  it.each([
+    ['a second canary that changes another path', site('api', { '/': 'store', '/api': 'api-next' }, canary), []],
+    ['a new weight for a canary that already conflicts', rival(weighted('0')), [rival(weighted('50'))]],
+    ['a new annotation on an Ingress that already conflicts', copy({ note: 'new' }), [stored]],
+    ['an update that removes one of two conflicts', copy({}), [copy({}, { '/api': 'other' })]],
+  ])('allows %s', (_, one, others) => {
+    expect(answer(one, [main, storeCanary, ...others])).toBe('allowed')
+  })
+
+  it.each([
+    ['a second canary that changes the same path', rival(canary), [], '"/" is already defined in ingress shop/store'],
+    ['an update that adds a second conflict', copy({}, { '/api': 'other' }), [stored], '"/api" is already defined'],
+    ['an update from another class', copy({}), [copy(otherClass)], '"/" is already defined in ingress shop/main'],
+    ['a canary that becomes an ordinary Ingress', rival({}), [rival(canary)], 'in ingress shop/main'],
+    ['an Ingress of the snapshot itself', stored, [stored], 'in ingress shop/main'],
+  ])('rejects %s', (_, one, others, message) => {
+    expect(answer(one, [main, storeCanary, ...others])).toContain(message)
+  })
+})

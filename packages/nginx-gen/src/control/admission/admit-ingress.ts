@@ -22,7 +22,7 @@ import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/e
 import { findInvalidField } from '../../read/translate/inspect-ingress.ts'
 import { createNamespaceFilter, ownClass } from '../../read/translate/select.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
-import { overlapError } from './path-overlap.ts'
+import { listOverlaps, overlapError } from './path-overlap.ts'
 import { regexWarnings } from './regex-warnings.ts'
 import { standaloneChecks, strictPathError } from './standalone-checks.ts'
 
@@ -37,18 +37,27 @@ export interface Admission {
   readonly configBytes: number
 }
 
+/** An Ingress to admit. For an update, `previous` is the version that it replaces. */
+export interface AdmissionRequest {
+  readonly ingress: Ingress
+  readonly previous: Ingress | undefined
+}
+
 /**
  * Decides whether `ingress` may be created, or may replace the Ingress of the same name. An Ingress of another class or
  * of an unwatched namespace is only inspected for unsafe values, as by `--deep-inspect`. One being deleted is allowed.
  *
- * @param snapshot - the current cluster, with or without an earlier version of the Ingress
+ * @param snapshot - the current cluster, with or without an earlier version of the Ingress. The conflicts of that
+ * version do not reject the update. If the snapshot has `ingress` itself, it is checked as a new Ingress.
  */
 export function admitIngress(
   snapshot: ClusterSnapshot,
   ingress: Ingress,
   givenOptions: Partial<ExtendedOptions> = {},
 ): Admission {
-  return admitWithOwnershipCheck(snapshot, ingress, givenOptions, (claimant) =>
+  const stored = snapshot.ingresses.get(ingress.metadata?.name ?? '', ingress.metadata?.namespace)
+  const request = { ingress, previous: stored === ingress ? undefined : stored }
+  return admitWithOwnershipCheck(snapshot, request, givenOptions, (claimant) =>
     whyHostClaimsRejected(
       claimant,
       readHostClaimants(snapshot, givenOptions),
@@ -65,7 +74,7 @@ export function admitIngress(
  */
 export function admitWithOwnershipCheck(
   snapshot: ClusterSnapshot,
-  ingress: Ingress,
+  { ingress, previous }: AdmissionRequest,
   givenOptions: Partial<ExtendedOptions>,
   ownershipError: (claimant: HostClaimant) => string | undefined,
 ): Admission {
@@ -74,8 +83,8 @@ export function admitWithOwnershipCheck(
   const unsafeValue = findInvalidField(ingress, options)
   if (unsafeValue !== undefined) return rejectWith(`${unsafeValue.path}: ${unsafeValue.message}`)
   const isWatched = createNamespaceFilter(snapshot, options)(ingress.metadata?.namespace ?? 'default')
-  const isForThisController = isWatched && ownClass(snapshot, options)(ingress)
-  if (!isForThisController) return allowWith([])
+  const isOfOwnClass = ownClass(snapshot, options)
+  if (!isWatched || !isOfOwnClass(ingress)) return allowWith([])
   const settings = readMainSettings(snapshot, options)
   for (const check of standaloneChecks) {
     const message = check({ ingress, options, settings })
@@ -85,27 +94,18 @@ export function admitWithOwnershipCheck(
     ? ownershipError(buildIngressClaimant(ingress, options.annotationsPrefix))
     : undefined
   if (ownershipMessage !== undefined) return rejectWith(ownershipMessage)
-  return admitTranslated(snapshot, ingress, options, settings)
+  const ownPrevious = previous && isOfOwnClass(previous) ? previous : undefined
+  return admitTranslated(snapshot, { ingress, previous: ownPrevious }, options, settings)
 }
 
 /** Runs the checks that need the Ingress translated together with the others in the snapshot. */
 function admitTranslated(
   snapshot: ClusterSnapshot,
-  ingress: Ingress,
+  { ingress, previous }: AdmissionRequest,
   options: ExtendedOptions,
   settings: Settings,
 ): Admission {
-  // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
-  const proposedSnapshot = withIngress(snapshot, {
-    ...ingress,
-    metadata: { ...ingress.metadata, creationTimestamp: newestTimestamp },
-  })
-  // `admitWithOwnershipCheck` has already checked host ownership.
-  const {
-    value: model,
-    problems,
-    refused: skipped,
-  } = translateCluster(proposedSnapshot, { ...options, hostOwnership: false })
+  const { value: model, problems, refused: skipped, proposedSnapshot } = translateWith(snapshot, ingress, options)
   const ownProblems = problems.filter(({ object }) => isRefTo(object, ingress))
   // An error about a missing object, such as a Secret (`NGX_ANNOTATION_REFERENCE`), does not reject the Ingress.
   const firstError = ownProblems.find(
@@ -116,7 +116,11 @@ function admitTranslated(
   // ingress-nginx).
   const isSkipped = skipped.some((object) => isRefTo(object, ingress))
   if (isSkipped && firstError !== undefined) return rejectWith(messageOf(firstError))
-  const overlap = overlapError(model, proposedSnapshot, ingress, options)
+  const overlap = overlapError(model, proposedSnapshot, ingress, options, () => {
+    if (previous === undefined) return []
+    const before = translateWith(snapshot, previous, options)
+    return listOverlaps(before.value, before.proposedSnapshot, previous, options)
+  })
   if (overlap !== undefined) return rejectWith(overlap)
   // Render only the hosts of this Ingress, and check their directives against nginx's syntax rules.
   const servers = model.servers.filter(({ locations }) =>
@@ -136,6 +140,20 @@ function admitTranslated(
     ...regexWarnings(model, ingress),
   ]
   return { ...allowWith(warnings), configBytes }
+}
+
+/** Translates the cluster with this version of the Ingress. The caller checks host ownership. */
+function translateWith(
+  snapshot: ClusterSnapshot,
+  ingress: Ingress,
+  options: ExtendedOptions,
+): ReturnType<typeof translateCluster> & { readonly proposedSnapshot: ClusterSnapshot } {
+  // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
+  const proposedSnapshot = withIngress(snapshot, {
+    ...ingress,
+    metadata: { ...ingress.metadata, creationTimestamp: newestTimestamp },
+  })
+  return { ...translateCluster(proposedSnapshot, { ...options, hostOwnership: false }), proposedSnapshot }
 }
 
 const newestTimestamp = '9999-12-31T23:59:59Z'

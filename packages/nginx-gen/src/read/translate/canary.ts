@@ -5,6 +5,7 @@
 
 import { type Problem, refOf } from '@kubewire/kube-model'
 import { affinity } from '../annotations/affinity.ts'
+import { acmeChallengePath } from '../claims/claims.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { catchAllHost } from '../model/server.ts'
@@ -21,15 +22,12 @@ const noMainPathMessage = 'expected an ordinary Ingress with the same host, path
  */
 export function withoutCopiedPaths(ingresses: readonly ParsedIngress[]): readonly ParsedIngress[] {
   if (!ingresses.some((parsed) => parsed.isCanary)) return ingresses
-  const mainKeys = new Set(
-    ingresses.flatMap((parsed) =>
-      parsed.isCanary ? [] : [...parsed.paths.map(pathKey), ...defaultBackendKeys(parsed)],
-    ),
-  )
+  const isCopy = createCopyTest(ingresses)
+  const mainDefaults = new Set(ingresses.flatMap((parsed) => (parsed.isCanary ? [] : defaultBackendKeys(parsed))))
   return ingresses.map((parsed) => {
     if (!parsed.isCanary) return parsed
-    const paths = parsed.paths.filter((path) => !mainKeys.has(pathKey(path)))
-    const copiesDefault = defaultBackendKeys(parsed).some((key) => mainKeys.has(key))
+    const paths = parsed.paths.filter((path) => !isCopy(path))
+    const copiesDefault = defaultBackendKeys(parsed).some((key) => mainDefaults.has(key))
     if (paths.length === parsed.paths.length && !copiesDefault) return parsed
     const backendRefs = parsed.backendRefs.flatMap((reference) => {
       if (reference.field === defaultBackendField && !copiesDefault) return reference
@@ -38,6 +36,15 @@ export function withoutCopiedPaths(ingresses: readonly ParsedIngress[]): readonl
     })
     return backendRefs.length === 0 ? parsed : { ...parsed, paths, backendRefs }
   })
+}
+
+/**
+ * Returns a test of whether a canary's path only repeats that of a main Ingress. An ACME challenge path always counts,
+ * because its copy outlasts the challenge.
+ */
+export function createCopyTest(ingresses: readonly ParsedIngress[]): (path: HostPath) => boolean {
+  const mainKeys = new Set(ingresses.flatMap((parsed) => (parsed.isCanary ? [] : parsed.paths.map(pathKey))))
+  return (path) => mainKeys.has(pathKey(path)) || acmeChallengePath.test(path.location.path)
 }
 
 function pathKey({ host, location }: HostPath): string {
