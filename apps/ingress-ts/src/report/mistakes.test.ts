@@ -362,3 +362,27 @@ it.each([
   })
   expect(counts).toEqual([0, 1])
 })
+
+const challengePath = '/.well-known/acme-challenge/token'
+
+function withPaths(ingress, ...paths) {
+  const [rule] = ingress.spec.rules
+  rule.http.paths = paths.map((path) => ({ ...rule.http.paths[0], path }))
+  return ingress
+}
+
+function routeWithPath(value) {
+  const objects = routeTo('solver', 80)
+  objects.at(-1).spec.rules[0].matches = [{ path: { type: 'Exact', value } }]
+  return objects
+}
+
+it.each([
+  ["an Ingress's challenge path", [withPaths(site({ to: 'solver' }), challengePath)], []],
+  ["a route's challenge path", routeWithPath(challengePath), []],
+  ['a challenge path and a page', [withPaths(site({ to: 'solver' }), challengePath, '/page')], notFound],
+  ["a route's page", routeWithPath('/page'), ['HTTPRoute r BackendNotFound']],
+])('the deleted Service of %s gets the Events that its owner needs', (_, objects, expected) => {
+  const { events, lines } = start(objects)
+  expect([events, lines.length]).toEqual([expected, expected.length])
+})

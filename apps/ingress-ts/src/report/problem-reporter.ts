@@ -4,7 +4,7 @@
 import type { Log } from '@kubewire/daemon-kit'
 import { type Problem, printProblem, printRef } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
-import { addedEntries, type Pipeline } from '@kubewire/nginx-gen/internal'
+import { addedEntries, isFinishedChallenge, type Pipeline } from '@kubewire/nginx-gen/internal'
 import { findInvolvedObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
 import { createLogLimiter } from './log-limiter.ts'
@@ -68,6 +68,7 @@ export function createProblemReporter(
     },
     reportDeferredProblems: () => {
       const remaining = dueAtNextPoll.filter((problem) => {
+        if (isFinishedChallenge(problem, pipeline)) return false
         const key = printProblem(problem)
         // Report the problem only if it still exists. `getAllUntracked` returns a table's current values for a key.
         return configProblems.getAllUntracked(key).length + diagnostics.getAllUntracked(key).length > 0

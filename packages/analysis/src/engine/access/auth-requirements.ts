@@ -5,7 +5,7 @@ import type { ObjectRef } from '@kubewire/kube-model'
 import type { RouteFilter } from '@kubewire/kube-model/gateway'
 import type { Backend, Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { GatewayTrace, Protections } from '@kubewire/nginx-gen/gateway'
-import { type RequestBranch, readProtections } from '@kubewire/nginx-gen/internal'
+import { type RequestBranch, readProtections, serverChecksFor } from '@kubewire/nginx-gen/internal'
 import type { AuthPolicy, AuthRequirement } from '../clients/client.ts'
 
 /**
@@ -36,7 +36,7 @@ export function extractAccessControls(
   const path = gateway ? trace.variables['location_path'] : innermostLocationPath(trace)
   // `features` has the annotation values of the matched rule. `model.plain` has those of an Ingress without
   // annotations.
-  const { server } = decision
+  const server = decision.server && serverChecksFor(decision.location, decision.server)
   const { summary: protections, certificateMode } = readProtections(
     { features, path: path ?? '', server, target, clientValidation: gateway?.port.clientValidation },
     model.settings,

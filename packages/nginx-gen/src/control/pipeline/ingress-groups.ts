@@ -7,7 +7,8 @@
 // - The backend is "modified": it is used by a group in which any Ingress has an annotation that changes backends,
 //   such as a canary, cookie affinity or `default-backend`.
 //
-// An ACME solver Ingress is also in the group of each wildcard, regex alias or catch-all that may match its host.
+// An Ingress with an ACME challenge rule (a solver) is also in the group of each wildcard, regex alias or catch-all that
+// may match that rule's host.
 //
 // A backend's name has the form `NAMESPACE-SERVICE-PORT`. An Ingress's key is its `namespace/name`, and its `features`
 // are its parsed annotations.
@@ -19,8 +20,8 @@ import { builtInFamilies } from '../../read/annotations/registry.ts'
 import { listHostClaims } from '../../read/claims/claims.ts'
 import { aliasPatterns, ingressHostPattern, mayOverlap } from '../../read/claims/name-pattern.ts'
 import { featureOf } from '../../read/model/annotation.ts'
+import { hasOnlyChallengeRules } from '../../read/translate/challenge-rules.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
-import { isSolverIngress } from '../../read/translate/solver-ingress.ts'
 
 /** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */
 export class IngressGroups {
@@ -182,7 +183,7 @@ export class IngressGroups {
     for (const host of this.hostsOf(parsed)) {
       change(this.#ingressesByHost, host)
       if (aliasPatterns(host).some(({ match }) => match !== 'exact')) change(this.#ingressesByPattern, host)
-      else if (isSolverIngress(parsed)) change(this.#solversByHost, host)
+      else if (hasOnlyChallengeRules(parsed, host)) change(this.#solversByHost, host)
     }
     for (const { name, service } of backendsOf(parsed)) {
       const byService = this.#ingressesByBackend.get(name) ?? new Map<string, string[]>()

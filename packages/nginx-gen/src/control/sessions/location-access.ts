@@ -7,6 +7,7 @@ import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirec
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Location } from '../../read/model/location.ts'
+import { type ServerChecks, serverChecksFor } from '../../read/model/server.ts'
 import type { RequestSession } from '../../read/model/session.ts'
 import { readProtections } from '../../read/protections/path-protections.ts'
 import { certificateSubjectToken } from '../../read/protections/session-tokens.ts'
@@ -23,10 +24,11 @@ export function checkLocation(
   const { denied, features, route } = location
   const object = route.ingress
   if (denied !== undefined || server.clientAuth?.kind === 'denied') return { cause: 'denied', object }
-  const protections = readProtections({ features, path: route.path, server }, settings)
+  const checks = serverChecksFor(location, server)
+  const protections = readProtections({ features, path: route.path, server: checks }, settings)
   const isCertificateMissing =
     protections.certificateMode === 'on' && lacksCertificate(location, server, session, settings)
-  if (isCertificateMissing || hasWrongSubject(server, session)) return { cause: 'certificate', object }
+  if (isCertificateMissing || hasWrongSubject(checks, session)) return { cause: 'certificate', object }
   return checkClientAccess(protections, session, object)
 }
 
@@ -46,7 +48,7 @@ function lacksCertificate(
 
 /** Reports whether the subject of the client's certificate is known not to match `auth-tls-match-cn`. */
 function hasWrongSubject(
-  { clientAuth }: SessionServer,
+  { clientAuth }: ServerChecks,
   { certificateSubject, appliedAccessChecks }: RequestSession,
 ): boolean {
   const pattern = clientAuth?.kind === 'verify' ? clientAuth.matchCn : undefined

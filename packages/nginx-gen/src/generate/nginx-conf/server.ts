@@ -23,6 +23,7 @@ import {
 } from '../../read/annotations/error-pages.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import { defaultBackendName } from '../../read/model/backend.ts'
+import type { Location } from '../../read/model/location.ts'
 import {
   type ClientAuth,
   catchAllHost,
@@ -30,6 +31,7 @@ import {
   type WwwRedirect,
   wwwRedirectTarget,
 } from '../../read/model/server.ts'
+import { renderChallengeBreaks, withoutInheritedChecks } from './challenge-exemptions.ts'
 import { renderListeners } from './listeners.ts'
 import { renderLocation } from './location.ts'
 import { type RenderedServer, type RenderModel, renderDefaultBodyLimit, uniqueNodes } from './render-model.ts'
@@ -58,12 +60,16 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
     ...renderListeners(model, server.host),
     ...renderCertificates(server, render),
     ...renderBlockedClients(render),
-    ...(isDenied ? [directive('return', 403)] : renderClientAuth(server.clientAuth, render)),
+    ...(isDenied
+      ? [directive('return', 403)]
+      : [...renderChallengeBreaks(server), ...renderClientAuth(server.clientAuth, render)]),
     ...(server.proxyTls === undefined || isDenied ? [] : renderServerProxyTls(server.proxyTls, render.filePath)),
     ...(server.snippet === undefined ? [] : [renderUserSnippet(server.snippet)]),
     // What the locations need at server level, such as error page locations. Several may need the same node.
     ...uniqueNodes([...locations.flatMap((rendered) => rendered.server), ...renderGlobalErrorLocations(render)]),
-    ...locations.map((rendered) => rendered.location),
+    ...locations.map((rendered, at) =>
+      withoutInheritedChecks(rendered.location, server.locations[at] as Location, server, model.settings),
+    ),
     ...(server.host === catchAllHost ? renderBuiltInLocations(render) : []),
     // COMPAT: the ConfigMap's snippet comes last, so nginx tries the regex locations of Ingresses before the snippet's.
     ...(model.settings['server-snippet'] === '' ? [] : [renderUserSnippet(model.settings['server-snippet'])]),

@@ -46,6 +46,19 @@ export interface Location {
   readonly features: FeatureValues
 }
 
+/** A location with the wiring that the released type leaves out. */
+export interface InternalLocation extends Location {
+  readonly exemptHost?: string
+}
+
+/**
+ * For an ACME challenge that has joined the server of another name, returns the challenge's host. Its requests for
+ * that host skip the server's `server-snippet` and `auth-tls-match-cn`.
+ */
+export function exemptHostOf(location: InternalLocation): string | undefined {
+  return location.exemptHost
+}
+
 /** The resolved value of each annotation family, by family name. Read it with `featureOf`. */
 export interface FeatureValues {
   readonly [family: string]: unknown

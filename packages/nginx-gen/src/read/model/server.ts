@@ -3,7 +3,7 @@
 // nginx configuration.
 
 import type { BackendEndpoint } from './backend.ts'
-import type { Location } from './location.ts'
+import { exemptHostOf, type Location } from './location.ts'
 import type { StreamBackend } from './stream.ts'
 
 /** The name of the catch-all server, which answers for hosts that no rule names. */
@@ -61,6 +61,19 @@ export type ClientAuth =
       /** A regex that the certificate's subject must match. */
       readonly matchCn: string | undefined
     }
+
+/** The access settings of a whole server. */
+export type ServerChecks = Pick<Server, 'snippet' | 'clientAuth'>
+
+/** Returns the access settings of a server that apply to one of its locations. */
+export function serverChecksFor(location: Location | undefined, server: ServerChecks): ServerChecks {
+  if (location === undefined || exemptHostOf(location) === undefined) return server
+  const { clientAuth } = server
+  return {
+    snippet: undefined,
+    clientAuth: clientAuth?.kind === 'verify' ? { ...clientAuth, matchCn: undefined } : clientAuth,
+  }
+}
 
 /** The settings for TLS to the backend (`proxy-ssl-*`). The file names refer to `Model.files`. */
 export interface ProxyTls {

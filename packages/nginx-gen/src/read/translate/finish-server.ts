@@ -6,12 +6,12 @@ import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
 import { defaultCertificateId } from '../model/tls.ts'
 import { cipherSettingsOf, createCertificateStore } from './certificate-store.ts'
+import { hostOwnersOf } from './challenge-rules.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
 import { findServicePort } from './endpoints.ts'
 import { mergeHostSettings } from './host-settings.ts'
 import { buildOrderedLocations } from './order-paths.ts'
 import { effectiveAliases, requestedAliases } from './servers.ts'
-import { isSolverIngress } from './solver-ingress.ts'
 import { type HostCertificate, selectCertificate } from './tls.ts'
 
 /** A finished server, and its certificate for `Model.tls`. */
@@ -28,7 +28,10 @@ export function finishServer(
   context: ReadContext,
   problems: Problem[],
 ): FinishedServer {
-  const { host, ingresses } = draft
+  const { host } = draft
+  const owners = hostOwnersOf(draft)
+  // Challenge rules bring their settings only to a name that nothing else serves.
+  const ingresses = owners.length > 0 ? owners : draft.ingresses
   const hostSettings = mergeHostSettings(ingresses)
   const cipherLists = [...cipherSettingsOf(context.settings), hostSettings.ciphers, hostSettings.snippet]
   const certificate = selectCertificate(host, ingresses, createCertificateStore(context, cipherLists), problems)
@@ -64,7 +67,8 @@ function ignoredAliasProblems(
   const { aliasOwner, names } = requestedAliases(draft)
   if (aliasOwner === undefined) return []
   return names.flatMap((alias): readonly Problem[] => {
-    const hostOwner = drafts.get(alias)?.ingresses.find((parsed) => !isSolverIngress(parsed))
+    const aliasDraft = drafts.get(alias)
+    const hostOwner = aliasDraft && hostOwnersOf(aliasDraft)[0]
     if (hostOwner === undefined || hostOwner.namespace === aliasOwner.namespace) return []
     const path = `metadata.annotations["${options.annotationsPrefix}/server-alias"]`
     const message = `${alias} is a host of ${printRef(hostOwner.ref)}`

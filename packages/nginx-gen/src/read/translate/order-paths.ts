@@ -7,7 +7,7 @@ import { compareText, type Problem, quoteFound } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { forcesRegexPaths, isValidPathRegex, rewrite } from '../annotations/rewrite.ts'
 import { featureOf } from '../model/annotation.ts'
-import type { Location, LocationMatch } from '../model/location.ts'
+import type { InternalLocation, Location, LocationMatch } from '../model/location.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
 /** Returns the locations of a server in their order in nginx.conf, and whether they are matched as regexes. */
@@ -27,9 +27,13 @@ export function buildOrderedLocations(
   // COMPAT: `use-regex`, or a `rewrite-target` that differs from its path, turns all paths of the host into regexes.
   // ingress-nginx checks this after splitting (enforceRegexModifier runs after updateServerLocations). So even the
   // Prefix path `/foo` with the target `/foo` has that effect, because splitting gives the path `/foo/`.
-  const usesRegex = splitPaths.some(({ draft, path }) => forcesRegexPaths(featureOf(draft.features, rewrite), path))
+  const usesRegex = splitPaths.some(({ draft, path }) => forcesRegex(draft, path))
   const usable = usesRegex ? withoutInvalidRegexes(splitPaths, host, problems) : splitPaths
   return { locations: withoutDuplicates(usable.map((split) => toLocation(split, usesRegex))), usesRegex }
+}
+
+function forcesRegex({ isChallenge, features }: LocationDraft, path: string): boolean {
+  return !isChallenge && forcesRegexPaths(featureOf(features, rewrite), path)
 }
 
 /**
@@ -82,7 +86,7 @@ function comparePaths(a: LocationDraft, b: LocationDraft): number {
  */
 function addSplitPaths(draft: LocationDraft, exactPaths: ReadonlySet<string>, splitPaths: SplitPath[]): void {
   const { path, pathType } = draft
-  if (path === '/' || pathType === 'Exact' || forcesRegexPaths(featureOf(draft.features, rewrite), path)) {
+  if (path === '/' || pathType === 'Exact' || forcesRegex(draft, path)) {
     splitPaths.push({ draft, path, pathType })
     return
   }
@@ -90,9 +94,10 @@ function addSplitPaths(draft: LocationDraft, exactPaths: ReadonlySet<string>, sp
   if (!exactPaths.has(path)) splitPaths.push({ draft, path, pathType: 'Exact' })
 }
 
-function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): Location {
+function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): InternalLocation {
   const nonRegexMatch = pathType === 'Exact' ? 'exact' : 'prefix'
-  const match: LocationMatch = usesRegex ? 'regex' : nonRegexMatch
+  // As a regex, a challenge would also match longer tokens, and lose to the regex locations of a snippet.
+  const match: LocationMatch = usesRegex && !draft.isChallenge ? 'regex' : nonRegexMatch
   return {
     route: {
       match,
@@ -108,6 +113,7 @@ function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): L
     isDefaultBackend: draft.isDefaultBackend,
     denied: draft.denialReason,
     features: draft.features,
+    ...(draft.exemptHost !== undefined && match === 'exact' && { exemptHost: draft.exemptHost }),
   }
 }
 

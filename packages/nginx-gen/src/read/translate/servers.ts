@@ -9,14 +9,20 @@ import type { Problem } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { type AffinitySettings, affinity } from '../annotations/affinity.ts'
 import { serverAnnotations } from '../annotations/server.ts'
-import { wwwRedirect } from '../annotations/www-redirect.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { featureOf } from '../model/annotation.ts'
 import { catchAllHost } from '../model/server.ts'
+import {
+  asChallenge,
+  asksForWwwRedirect,
+  challengeHostsOf,
+  hasOnlyChallengeRules,
+  hostOwnersOf,
+  isTakenByRules,
+} from './challenge-rules.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { assignCatchAllBackend, defaultRootLocation } from './root-location.ts'
 import { ingressBackendName, type LocationDraft } from './rule-parts.ts'
-import { isSolverIngress, isTakenByRules } from './solver-ingress.ts'
 
 /**
  * Builds the servers by host, as mutable drafts. The catch-all server (`_`) receives the requests that match no host.
@@ -34,7 +40,7 @@ export function buildServers(
   const servers = new Map<string, ServerDraft>()
   servers.set(catchAllHost, newServer(catchAllHost, defaultRootLocation(placeholderIngress, undefined, backends), []))
   for (const [host, hostIngresses] of ingressesByHost(nonCanaries)) {
-    const first = hostIngresses.find((parsed) => !isSolverIngress(parsed)) ?? (hostIngresses[0] as ParsedIngress)
+    const first = hostOwnersOf({ host, ingresses: hostIngresses })[0] ?? (hostIngresses[0] as ParsedIngress)
     const ownDefaultBackend = ingressBackendName(first, first.ingress.spec?.defaultBackend)
     // Only the catch-all server exists already. It keeps its built-in `/` location.
     const root = servers.get(host)?.locations[0] ?? defaultRootLocation(first, ownDefaultBackend, backends)
@@ -74,7 +80,9 @@ export function requestedAliases(server: ServerDraft): {
 } {
   const annotatedAliases = (parsed: ParsedIngress | undefined): readonly string[] =>
     parsed ? featureOf(parsed.features, serverAnnotations).aliases : []
-  const aliasOwner = server.ingresses.find((parsed) => annotatedAliases(parsed).length > 0)
+  const aliasOwner = server.ingresses.find(
+    (parsed) => annotatedAliases(parsed).length > 0 && !hasOnlyChallengeRules(parsed, server.host),
+  )
   const names = annotatedAliases(aliasOwner)
     .flatMap(aliasPatterns)
     .map(({ name }) => name)
@@ -88,8 +96,8 @@ function addRules(
   backends: ReadonlyMap<string, BackendDraft>,
   problems: Problem[],
 ): void {
-  const redirectsFromWww = featureOf(parsed.features, wwwRedirect)
   const affinitySettings = featureOf(parsed.features, affinity)
+  const challengeHosts = challengeHostsOf(parsed)
   const namesOf = memoizeByIdentity((server: ServerDraft) => [server.host, ...effectiveAliases(server, servers)])
   for (const { host, location } of parsed.paths) {
     const server = servers.get(host) as ServerDraft
@@ -100,8 +108,8 @@ function addRules(
       problems.push(canaryConflictProblem(parsed, location.field, backend.name))
       continue
     }
-    const isAdded = addLocation(server, location, problems)
-    if (isAdded && redirectsFromWww) server.redirectsFromWww = true
+    const isAdded = addLocation(server, challengeHosts.has(host) ? asChallenge(location) : location, problems)
+    if (isAdded && asksForWwwRedirect(parsed, host)) server.redirectsFromWww = true
     backend.affinityMode ??= affinitySettings.mode
     if (affinitySettings.isOn) addAffinityPath(affinitySettings, backend, location.path, namesOf(server))
   }

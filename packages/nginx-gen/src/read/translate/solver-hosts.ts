@@ -1,5 +1,5 @@
-// Keeps a name served while its only rules are those of ACME solver Ingresses. nginx selects a server by name before it
-// looks at the path, so the solver's server must also do the work of the name's *provider*: the server that has the name
+// Keeps a name served while its only rules are ACME challenge rules. nginx selects a server by name before it looks at
+// the path, so the solver's server must also do the work of the name's *provider*: the server that has the name
 // as an alias, under its wildcard or as its www redirect, or else the catch-all server.
 
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -12,11 +12,12 @@ import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { Model } from '../model/model.ts'
 import { catchAllHost, type WwwRedirect, wwwRedirectTarget } from '../model/server.ts'
+import { hasHostSettings, isChallengeHost, maySkipServerChecks } from './challenge-rules.ts'
 import type { ReadContext, ServerDraft } from './drafts.ts'
 import type { FinishedServer } from './finish-server.ts'
+import { mergeHostSettings } from './host-settings.ts'
 import { buildOrderedLocations } from './order-paths.ts'
 import type { LocationDraft } from './rule-parts.ts'
-import { hasOnlySolvers } from './solver-ingress.ts'
 import { buildTlsModel, type HostCertificate } from './tls.ts'
 
 export interface FinishedHosts {
@@ -31,26 +32,39 @@ export function withSolverHosts(
   baseModel: Model,
   context: ReadContext,
 ): FinishedHosts {
-  const solvers = hosts.servers.filter(({ server }) => hasOnlySolvers(drafts.get(server.host) as ServerDraft))
+  const solvers = hosts.servers.filter(({ server }) => isChallengeHost(drafts.get(server.host) as ServerDraft))
   if (solvers.length === 0) return hosts
   const servers = new Map(hosts.servers.map((finished) => [finished.server.host, finished]))
   const redirects = new Map(hosts.redirects.map((finished) => [finished.redirect.from, finished]))
   const findProvider = createProviderLookup(hosts.servers, context)
-  const tls = buildTlsModel(hosts.servers, hosts.redirects, baseModel.tls.defaultCertificate)
+  const providers = hosts.servers.filter((finished) => !solvers.includes(finished))
+  const tls = buildTlsModel(providers, hosts.redirects, baseModel.tls.defaultCertificate)
   for (const solver of solvers) {
     const { host } = solver.server
-    const challenges = (drafts.get(host) as ServerDraft).locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
+    const ownDraft = drafts.get(host) as ServerDraft
+    const ownPaths = ownDraft.locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
     const redirectTarget = redirects.get(host)?.redirect.to
     const provider = servers.get(redirectTarget ?? findProvider(host) ?? '')
-    if (provider === undefined) continue
+    if (provider === undefined) {
+      // With an edited-in rule's host settings, the server would take the whole name from a route.
+      if (ownDraft.ingresses.some(hasHostSettings) && mayHaveRoute(host, context))
+        servers.set(
+          host,
+          withLocations(bareServer(solver, undefined), [...ownPaths, rootLocation(ownDraft, baseModel)]),
+        )
+      continue
+    }
+    const challenges = redirectTarget === undefined ? withExemptions(ownPaths, host, provider) : ownPaths
     const draft = drafts.get(provider.server.host) as ServerDraft
     const names = [draft.host, ...provider.server.aliases]
     const hasCertificate = (name: string): boolean => Object.hasOwn(tls.hosts, name)
     const isCovered = hasCertificate(host) || (names.includes(wildcardOf(host)) && hasCertificate(wildcardOf(host)))
     const certificate = isCovered ? provider.certificate : undefined
     if (redirectTarget !== undefined) {
-      const server = { ...solver.server, certificate: isCovered ? provider.server.certificate : undefined }
-      servers.set(host, withLocations({ server, certificate }, [...challenges, redirectLocation(draft, baseModel)]))
+      servers.set(
+        host,
+        withLocations(bareServer(solver, certificate), [...challenges, redirectLocation(draft, baseModel)]),
+      )
       redirects.delete(host)
     } else if (dependsOnServerName(draft, provider, baseModel)) {
       // A copy would behave differently, so the provider answers the challenge itself, on all its names.
@@ -64,6 +78,27 @@ export function withSolverHosts(
     }
   }
   return { servers: [...servers.values()], redirects: [...redirects.values()] }
+}
+
+/** Exempts challenges from the checks that their provider makes before, or for, all its locations. */
+function withExemptions(
+  challenges: readonly LocationDraft[],
+  host: string,
+  { server: { snippet, clientAuth } }: FinishedServer,
+): readonly LocationDraft[] {
+  const checksSubject = clientAuth?.kind === 'verify' && clientAuth.matchCn !== undefined
+  if (snippet === undefined && !checksSubject) return challenges
+  return challenges.map((challenge) =>
+    maySkipServerChecks(challenge) ? { ...challenge, exemptHost: host } : challenge,
+  )
+}
+
+/** Returns the solver's server without the settings that its Ingresses make for a whole host. */
+function bareServer({ server }: FinishedServer, certificate: HostCertificate): FinishedServer {
+  const { passthroughBackend: _, ...terminating } = server
+  const { wantsPassthrough: __, ...noSettings } = mergeHostSettings([])
+  const certificateId = typeof certificate === 'object' ? certificate.id : certificate
+  return { certificate, server: { ...terminating, ...noSettings, passthrough: undefined, certificate: certificateId } }
 }
 
 function wildcardOf(host: string): string {
@@ -147,9 +182,18 @@ function withLocations({ server, certificate }: FinishedServer, drafts: readonly
   return { certificate, server: { ...server, ...buildOrderedLocations(server.host, drafts, /* problems */ []) } }
 }
 
-function redirectLocation({ host, ingresses }: ServerDraft, { plain, settings }: Model): LocationDraft {
-  const code = settings['http-redirect-code']
-  const toHost = { target: wwwRedirectTarget(host), code, relative: false, isWwwRedirect: true }
+function redirectLocation(draft: ServerDraft, model: Model): LocationDraft {
+  const code = model.settings['http-redirect-code']
+  const toHost = { target: wwwRedirectTarget(draft.host), code, relative: false, isWwwRedirect: true }
+  return {
+    ...rootLocation(draft, model),
+    isDefaultBackend: false,
+    features: { ...model.plain, [redirect.name]: toHost },
+  }
+}
+
+/** Returns a `/` location without annotations, served by the controller's default backend. */
+function rootLocation({ ingresses }: ServerDraft, { plain }: Model): LocationDraft {
   return {
     path: '/',
     pathType: 'Prefix',
@@ -158,8 +202,8 @@ function redirectLocation({ host, ingresses }: ServerDraft, { plain, settings }:
     servicePort: '',
     ingress: ingresses[0]?.ref,
     field: 'spec.rules',
-    isDefaultBackend: false,
+    isDefaultBackend: true,
     denialReason: undefined,
-    features: { ...plain, [redirect.name]: toHost },
+    features: plain,
   }
 }
