@@ -12,11 +12,11 @@ import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/ports.ts'
 import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
 import { writeQuery } from '../wire/encode-query.ts'
-import { flagsOffset, headerBytes, qrFlag } from '../wire/layout.ts'
+import { headerBytes } from '../wire/layout.ts'
 import { readUint16 } from '../wire/reader.ts'
 import { writeUint16 } from '../wire/write-record.ts'
 import { exchangeErrorText, type FailedExchange, timeoutText } from './exchange-error.ts'
-import { exchangeFailure, readResponse } from './exchange-result.ts'
+import { afterHeader, exchangeFailure, hasHeader, readResponse } from './exchange-result.ts'
 
 /** A connected socket that carries whole messages. @beta */
 export interface UpstreamSocket {
@@ -69,6 +69,8 @@ interface Exchange {
   readonly resolve: (result: ExchangeResult) => void
   readonly timeoutMs: number
   stopTimer: () => void
+  /** Whether an ignored message has shown that the upstream is alive. */
+  sawHeader: boolean
   /** `undefined` while the exchange waits for a free connection. */
   connection: Connection | undefined
   /** The exchange's node in `unfinished`, which is the handle for removing it. */
@@ -119,6 +121,7 @@ export class ConnectionPool {
         resolve,
         timeoutMs,
         stopTimer,
+        sawHeader: false,
         connection: undefined,
         unfinishedNode: undefined,
       }
@@ -230,11 +233,19 @@ export class ConnectionPool {
   }
 
   private receive({ exchange }: Connection, message: Uint8Array): void {
-    const isResponse = message.length >= headerBytes && (readUint16(message, flagsOffset) & qrFlag) !== 0
-    // Ignore a message that is not a response or has the wrong ID, and keep waiting.
-    if (!isResponse || readUint16(message, 0) !== exchange?.id) return
-    this.finish(exchange, readResponse(message, this.ports.network === 'udp', exchange.acceptsEncoded))
-    this.startQueued()
+    if (exchange === undefined) return
+    const isDatagram = this.ports.network === 'udp'
+    const hasId = message.length >= headerBytes && readUint16(message, 0) === exchange.id
+    const result = readResponse(message, isDatagram && hasId, exchange.acceptsEncoded)
+    const isMalformed = result.kind === 'error'
+    // Anyone can send a datagram, so one without the query's ID never ends the exchange. A stream has only one sender.
+    if (hasId || (isMalformed && !isDatagram)) {
+      this.finish(exchange, result)
+      this.startQueued()
+      return
+    }
+    // COMPAT: the health check of CoreDNS skips only well-formed datagrams with another ID.
+    if (isMalformed || !isDatagram) exchange.sawHeader ||= hasHeader(message)
   }
 
   private fail(connection: Connection, cause: unknown): void {
@@ -252,8 +263,9 @@ export class ConnectionPool {
   private timeOut(exchange: Exchange): void {
     const { connection } = exchange
     this.queued.delete(exchange)
-    const error = timeoutText(this.describe(connection))
-    this.finish(exchange, { kind: 'error', error, isTimeout: true, wasCached: false })
+    const isTimeout = true
+    const failure = exchangeFailure(timeoutText(this.describe(connection)), isTimeout)
+    this.finish(exchange, exchange.sawHeader ? afterHeader(failure) : failure)
     // Close idle connections that have not been used since this query was sent. They may be dead too, for example if a
     // NAT lost its state.
     while (connection !== undefined && this.idle[0] !== undefined && this.idle[0].lastUsedMs <= connection.lastUsedMs) {

@@ -93,3 +93,26 @@ it('tries 4 upstreams in each of the 24 orders once with policy random, given ev
   }
   expect(orders.size).toBe(24)
 })
+
+it('with policy round_robin, fails over to the other upstreams in the order of the Corefile', async () => {
+  const exchange = vi.fn(async (_upstream, question) => ({
+    kind: 'reply',
+    reply: { ...emptyReply, rcode: 2 },
+    question,
+  }))
+  const forward = 'forward . 192.0.2.1 192.0.2.2 192.0.2.3 {\npolicy round_robin\nfailover SERVFAIL\n}'
+  const server = testServer(`. {\n${forward}\n}`, { ports: { exchange } })
+  for (let i = 0; i < 3; i++) await queryServer(server, 'a.test.')
+  expect(exchange.mock.calls.map(([{ address }]) => address.at(-1)).join('')).toBe('123213312')
+})
+
+it.each([
+  ['https', '500ms', 2000],
+  ['https', '3s', 3000],
+  ['tls', '500ms', 500],
+])('over %s with read_timeout %s, waits %i ms', async (scheme, timeout, timeoutMs) => {
+  const exchange = vi.fn(answering)
+  const forward = `forward . ${scheme}://192.0.2.1 {\nread_timeout ${timeout}\n}`
+  await queryServer(testServer(`. {\n${forward}\n}`, { ports: { exchange } }), 'a.test.')
+  expect(exchange.mock.lastCall[2]).toMatchObject({ timeoutMs })
+})

@@ -62,9 +62,10 @@ interface Forwarder {
 
 function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
   const resolved = config.to.map((to) => resolveTo(to, config, ports))
-  const upstreams = resolved
-    .flatMap((resolution) => ('error' in resolution ? [] : resolution.upstreams))
-    .map((upstream) => createUpstreamHealth(upstream, config, ports, exchangeOptions(config)))
+  const listed = resolved.flatMap((resolution) => ('error' in resolution ? [] : resolution.upstreams))
+  const upstreams = withoutRepeats(listed).map((upstream) =>
+    createUpstreamHealth(upstream, config, ports, exchangeOptions(config, upstream)),
+  )
   const close = (): void => {
     for (const upstream of upstreams) upstream.close()
   }
@@ -73,6 +74,14 @@ function createForwarder(config: ForwardConfig, ports: Ports): Forwarder {
     startError ??= `no valid upstream addresses found: add a nameserver line to ${config.to.join(' or ')}`
   const exchanges = new SharedExchanges({ config, ports, upstreams, roundRobinCount: 0 })
   return { config, ports, exchanges, concurrentQueries: 0, startError, close }
+}
+
+/** Keeps the first mention of each upstream. A repeated one would get more than its share of queries and retries. */
+function withoutRepeats(upstreams: readonly Upstream[]): Upstream[] {
+  const keys = upstreams.map(({ transport, address, port, serverName = '' }) =>
+    [transport, address, port, serverName.toLowerCase()].join(' '),
+  )
+  return upstreams.filter((_, at) => keys.indexOf(keys[at] ?? '') === at)
 }
 
 /** Resolves a TO argument to upstreams. It may be an IP address, a file in resolv.conf format, or a host name. */
@@ -164,12 +173,15 @@ function passesToNextDirective(config: ForwardConfig, reply: Reply): boolean {
   return config.nextRcodes.includes(reply.rcode) || (config.nextOnNodata && isEmpty)
 }
 
-/** Returns the options that all exchanges of a directive share. Each query overrides `useTcp` and `acceptsEncoded`. */
-function exchangeOptions(config: ForwardConfig): ExchangeOptions {
+/** COMPAT: CoreDNS waits this long for an HTTPS upstream, whatever `read_timeout` says. */
+const minHttpsTimeoutMs = 2000
+
+/** Returns the options that all exchanges with an upstream share. Each query overrides `useTcp` and `acceptsEncoded`. */
+function exchangeOptions(config: ForwardConfig, { transport }: Upstream): ExchangeOptions {
   return {
     useTcp: false,
     acceptsEncoded: false,
-    timeoutMs: config.readTimeoutMs,
+    timeoutMs: Math.max(config.readTimeoutMs, transport === 'https' ? minHttpsTimeoutMs : 0),
     // The handshake gets half of a query's total time, or all of it if there is only one attempt (CoreDNS
     // plugin/forward/forward.go).
     handshakeTimeoutMs: config.maxConnectAttempts === 1 ? queryDeadlineMs : queryDeadlineMs / 2,

@@ -51,7 +51,7 @@ const noAttempt: Attempt = {
  * in four cases, each with its own count:
  * - The upstream is unhealthy (`downCount`).
  * - The memory budget has no room for the query at this upstream (`outOfMemoryCount`).
- * - The exchange fails (`failedAttempts`).
+ * - The exchange fails (`failedAttempts`), unless all upstreams are unhealthy.
  * - The reply has one of the `failover` codes (`failovers`).
  *
  * @param acceptsEncoded - whether the reply's records may stay in wire format, in `Reply.encoded`
@@ -68,7 +68,6 @@ export async function queryUpstreams(
   const upstreams = orderOf(group)
   const deadlineMs = ports.nowMs() + queryDeadlineMs
   const maxFailedAttempts = maxFailedAttemptsOf(group)
-  let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
   let failedAttempts = 0
   let failovers = 0
   // These two are reset for each round, which is one pass over all upstreams.
@@ -102,6 +101,7 @@ export async function queryUpstreams(
     let result: ExchangeResult | undefined
     // Repeat with the same upstream after a truncated reply under `prefer_udp` (now over TCP), or after a reused
     // connection turned out to be closed ("stale").
+    let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
     let staleRetries = 0
     for (;;) {
       const startMs = ports.nowMs()
@@ -126,6 +126,8 @@ export async function queryUpstreams(
     if (result.kind === 'error') {
       // An error starts health checks, unless `max_fails 0` disables them.
       if (config.maxFails > 0) upstream.startProbing()
+      // In an outage, further attempts would only keep the client from its next name server or search domain.
+      if (downCount >= upstreams.length) break
       failedAttempts++
       continue
     }
@@ -153,13 +155,14 @@ function isSameQuestion(query: Query, question: Pick<Query, 'name' | 'type' | 'c
 function orderOf(group: UpstreamGroup): readonly UpstreamHealth[] {
   const { upstreams, config, ports } = group
   if (upstreams.length < 2 || config.policy === 'sequential') return upstreams
-  if (config.policy === 'round_robin') return rotate(upstreams, group.roundRobinCount++ % upstreams.length)
+  if (config.policy === 'round_robin') return moveToFront(upstreams, group.roundRobinCount++ % upstreams.length)
   // `random`: choose the first upstream uniformly, and shuffle the others.
-  const [first, ...rest] = rotate(upstreams, Math.floor(ports.random() * upstreams.length))
+  const [first, ...rest] = moveToFront(upstreams, Math.floor(ports.random() * upstreams.length))
   shuffle(rest, () => ports.random())
   return first === undefined ? [] : [first, ...rest]
 }
 
-function rotate(upstreams: readonly UpstreamHealth[], start: number): readonly UpstreamHealth[] {
-  return [...upstreams.slice(start), ...upstreams.slice(0, start)]
+/** The others keep their order, as in CoreDNS (plugin/forward/policy.go). */
+function moveToFront(upstreams: readonly UpstreamHealth[], index: number): readonly UpstreamHealth[] {
+  return [...upstreams.slice(index, index + 1), ...upstreams.slice(0, index), ...upstreams.slice(index + 1)]
 }

@@ -9,6 +9,7 @@ import type { ExchangeOptions, ExchangeResult, Ports, Upstream } from '../../cha
 import type { FairHolder } from '../../limits/fair-holder.ts'
 import { type Query, queryOf } from '../../message/query.ts'
 import { rcodeName, rrType } from '../../message/record-types.ts'
+import { sawHeader } from '../../upstream/exchange-result.ts'
 import type { ForwardConfig } from './forward-config.ts'
 
 /** An upstream and its health. The caller starts the health checks, or probes, with `startProbing`. */
@@ -61,8 +62,9 @@ export function createUpstreamHealth(
   // Sends one health check, and schedules the next if it fails. Probing also ends if the upstream was closed meanwhile.
   const probeOnce = async (): Promise<void> => {
     const result = await ports.exchange(target, probeQuery, { ...options, useTcp: config.forceTcp, timeoutMs: 1000 })
-    // Any reply counts as healthy, whatever its code.
+    // Any reply counts as healthy, whatever its code. COMPAT: except over HTTPS, so does a header without a valid reply.
     if (result.kind === 'reply' || isClosed) return stopProbing()
+    if (upstream.transport !== 'https' && sawHeader(result)) return stopProbing()
     countFailedProbe(result.error)
     cancelNextProbe = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
   }
