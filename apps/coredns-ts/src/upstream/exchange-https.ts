@@ -3,7 +3,6 @@
 
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { Agent } from 'node:https'
-import { isIPv6 } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import {
   type ExchangeOptions,
@@ -13,7 +12,7 @@ import {
   readResponse,
   type Upstream,
 } from '@kubewire/dns-core'
-import { requestHttp1, requestHttp2, TimeoutError } from './https-request.ts'
+import { authorityOf, buildRequest, requestHttp1, requestHttp2, TimeoutError } from './https-request.ts'
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /** Sends queries to HTTPS upstreams. `close` closes the connections once the queries in flight have finished. */
@@ -78,14 +77,16 @@ export function createHttpsUpstreamClient(maxSockets: number, tlsCache: Upstream
         const session = await sessionPromise
         signal.throwIfAborted()
         // RFC 8484 §4.1: use message ID 0, so that HTTP caches can work.
-        const body = Buffer.from(encodeQuery({ ...query, id: 0 }))
-        const reply =
+        const httpRequest = buildRequest(upstream, Buffer.from(encodeQuery({ ...query, id: 0 })), options)
+        const { status, body } =
           session === undefined
-            ? await requestHttp1(getOrCreateAgent(upstream, options), upstream, body, options, signal)
-            : await requestHttp2(session, authorityOf(upstream), body, options, signal)
+            ? await requestHttp1(getOrCreateAgent(upstream, options), upstream, httpRequest, signal)
+            : await requestHttp2(session, httpRequest, signal)
         const isDatagram = false
         // With `acceptsEncoded`, the reply's records may stay in wire format instead of being decoded.
-        return readResponse(reply, isDatagram, options.acceptsEncoded)
+        const result = readResponse(body, isDatagram, options.acceptsEncoded)
+        // COMPAT: a DNS message counts whatever the status is.
+        return result.kind === 'error' && status !== 200 ? { ...result, error: `http status ${status}` } : result
       } catch (cause) {
         // The connection may be dead, so let the next query open a new one.
         if (cause instanceof TimeoutError) forgetSession(upstream, sessionPromise)
@@ -155,10 +156,4 @@ function openTls(tlsCache: UpstreamTlsCache, upstream: Upstream, options: Exchan
 function toErrorResult(cause: unknown): ExchangeResult {
   const error = cause instanceof Error ? cause.message : String(cause)
   return { kind: 'error', error, isTimeout: cause instanceof TimeoutError, wasCached: false }
-}
-
-function authorityOf({ address, port, serverName }: Upstream): string {
-  const name = serverName || address
-  const host = isIPv6(name) ? `[${name}]` : name
-  return port === 443 ? host : `${host}:${port}`
 }

@@ -1,77 +1,101 @@
 // Sends one DNS-over-HTTPS request (RFC 8484) over HTTP/2 or HTTP/1.1, for exchange-https.ts, which manages the
-// connections. Both functions take the encoded query as `body`, and resolve to the encoded response.
+// connections.
 
 import type { ClientHttp2Session, OutgoingHttpHeaders } from 'node:http2'
 import { type Agent, request as httpsRequest } from 'node:https'
+import { isIPv6 } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
 
 const contentType = 'application/dns-message'
-const path = '/dns-query'
+const queryPath = '/dns-query'
+
+/** An HTTP request that carries a DNS query. */
+export interface DohRequest {
+  readonly method: 'GET' | 'POST'
+  /** The value of `Host` or `:authority`. */
+  readonly authority: string
+  readonly path: string
+  readonly headers: OutgoingHttpHeaders
+  readonly body: Buffer | undefined
+  readonly timeoutMs: number
+}
+
+export interface DohResponse {
+  readonly status: number | undefined
+  readonly body: Buffer
+}
+
+/** Builds the request for an encoded query, with the headers that CoreDNS sends. */
+export function buildRequest(upstream: Upstream, query: Buffer, options: ExchangeOptions): DohRequest {
+  const { method = 'POST', timeoutMs } = options
+  // Firewalls commonly reject requests without a User-Agent.
+  const headers = { accept: contentType, 'content-type': contentType, 'user-agent': 'coredns-ts' }
+  const common = { method, authority: authorityOf(upstream), timeoutMs }
+  return method === 'GET'
+    ? { ...common, path: `${queryPath}?dns=${query.toString('base64url')}`, headers, body: undefined }
+    : { ...common, path: queryPath, headers: { ...headers, 'content-length': query.length }, body: query }
+}
+
+/** COMPAT: a server name has no port, even if the port is not 443. */
+export function authorityOf({ address, port, serverName }: Upstream): string {
+  const name = serverName || address
+  const host = isIPv6(name) ? `[${name}]` : name
+  return serverName || port === 443 ? host : `${host}:${port}`
+}
 
 export function requestHttp2(
   session: ClientHttp2Session,
-  authority: string,
-  body: Buffer,
-  options: ExchangeOptions,
+  { method, authority, path, headers, body, timeoutMs }: DohRequest,
   signal: AbortSignal,
-): Promise<Buffer> {
-  const isGet = options.method === 'GET'
+): Promise<DohResponse> {
   return new Promise((resolve, reject) => {
-    const requestHeaders: OutgoingHttpHeaders = {
-      ':method': isGet ? 'GET' : 'POST',
-      ':authority': authority,
-      ':path': isGet ? `${path}?dns=${body.toString('base64url')}` : path,
-      accept: contentType,
-    }
-    if (!isGet) requestHeaders['content-type'] = contentType
-    const stream = session.request(requestHeaders, { signal })
+    const stream = session.request(
+      { ':method': method, ':authority': authority, ':path': path, ...headers },
+      { signal },
+    )
     const timer = setTimeout(() => {
       stream.destroy(new TimeoutError())
       // The connection may be dead, so close it and let later queries open a new one.
       session.close()
-    }, options.timeoutMs)
-    stream.on('response', (headers) => readBody(stream, headers[':status']).then(resolve, reject))
+    }, timeoutMs)
+    let hasResponse = false
+    stream.on('response', (response) => {
+      hasResponse = true
+      readBody(stream, response[':status']).then(resolve, reject)
+    })
     stream.on('error', reject)
     stream.on('close', () => {
       clearTimeout(timer)
-      if (!stream.readableEnded) reject(new Error('EOF'))
+      // If the upstream closes the connection, a stream without a response ends as if it were complete.
+      if (!hasResponse || !stream.readableEnded) reject(new Error('EOF'))
     })
-    stream.end(isGet ? undefined : body)
+    stream.end(body)
   })
 }
 
 export function requestHttp1(
   agent: Agent,
-  upstream: Upstream,
-  body: Buffer,
-  options: ExchangeOptions,
+  { address, port }: Upstream,
+  { method, authority, path, headers, body, timeoutMs }: DohRequest,
   signal: AbortSignal,
-): Promise<Buffer> {
-  const isGet = options.method === 'GET'
+): Promise<DohResponse> {
   return new Promise((resolve, reject) => {
-    const request = httpsRequest({
-      host: upstream.address,
-      port: upstream.port,
-      method: isGet ? 'GET' : 'POST',
-      path: isGet ? `${path}?dns=${body.toString('base64url')}` : path,
-      headers: { accept: contentType, ...(isGet ? {} : { 'content-type': contentType }) },
-      agent,
-      signal,
-    })
+    const target = { host: address, port, method, path }
+    const request = httpsRequest({ ...target, headers: { host: authority, ...headers }, agent, signal })
     const timer = setTimeout(() => {
       reject(new TimeoutError())
       request.destroy()
-    }, options.timeoutMs)
+    }, timeoutMs)
     request.on('error', reject)
     request.on('close', () => clearTimeout(timer))
     request.on('response', (response) => readBody(response, response.statusCode).then(resolve, reject))
-    request.end(isGet ? undefined : body)
+    request.end(body)
   })
 }
 
-/** Reads a response body. Rejects if it exceeds the maximum size of a DNS message, or if the status is not 200. */
-async function readBody(body: AsyncIterable<Buffer>, status: number | undefined): Promise<Buffer> {
+/** Reads a response body. Rejects if it exceeds the maximum size of a DNS message. */
+async function readBody(body: AsyncIterable<Buffer>, status: number | undefined): Promise<DohResponse> {
   let message = Buffer.alloc(0)
   for await (const chunk of body) {
     message = Buffer.concat([message, chunk])
@@ -81,8 +105,7 @@ async function readBody(body: AsyncIterable<Buffer>, status: number | undefined)
     await nextTurn()
     throw new Error('response is larger than a DNS message')
   }
-  if (status !== 200) throw new Error(`http status ${status}`)
-  return message
+  return { status, body: message }
 }
 
 export class TimeoutError extends Error {

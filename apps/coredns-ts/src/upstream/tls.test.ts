@@ -159,6 +159,23 @@ describe.each([
     expect([await ask(), ...names]).toEqual(['reply', sni])
   })
 
+  it.each([
+    ['dns.test', 'POST', /^dns\.test$/],
+    ['dns.test', 'GET', /^dns\.test$/],
+    ['2001:db8::53', 'POST', /^\[2001:db8::53\]$/],
+    ['', 'POST', /^127\.0\.0\.1:[0-9]+$/],
+  ])('with the server name "%s", receives a %s for the host %s', async (serverName, method, host) => {
+    const { ask } = await start(serverName)
+    let received = {}
+    const onRequest = (response, { headers }) => {
+      received = { ...headers, host: headers[':authority'] ?? headers.host }
+      response.end(reply)
+    }
+    expect(await ask(onRequest, { method })).toBe('reply')
+    expect(received).toMatchObject({ host: expect.stringMatching(host), 'user-agent': 'coredns-ts' })
+    expect('content-length' in received).toBe(method === 'POST')
+  })
+
   it.each(['other.test.', '192.0.2.54'])(
     'is rejected as %s, although its certificate has its address',
     async (name) => {
@@ -192,9 +209,18 @@ describe.each([
     expect([await ask(onlyGet, { method: 'GET' }), sockets.length]).toEqual(['reply', length])
   })
 
-  it('causes an error with a status other than 200, or with a body larger than a DNS message', async () => {
+  it('causes an error if it closes the connection instead of responding', async () => {
     const { ask } = await start()
-    expect(await ask((response) => response.writeHead(302).end(reply))).toContain('302')
+    expect([await ask((_response, { socket }) => socket.destroy()), await ask()]).toEqual([
+      expect.stringMatching(/EOF|socket hang up/),
+      'reply',
+    ])
+  })
+
+  it('causes an error that names its status, unless the body is a DNS message', async () => {
+    const { ask } = await start()
+    expect(await ask((response) => response.writeHead(302).end('<html>Found</html>'))).toContain('302')
+    expect(await ask((response) => response.writeHead(503).end(reply))).toBe('reply')
     expect(await ask((response) => response.end(Buffer.concat([reply], 65_536)))).toContain('larger')
   })
 
