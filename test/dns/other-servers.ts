@@ -27,12 +27,12 @@ export function whyNoOtherServers(): string | undefined {
   return missing === undefined ? undefined : `the program ${missing} is missing`
 }
 
-/** Makes a certificate with openssl. */
-export function makeCertificate(): Certificate {
+/** Makes a certificate with openssl. `otherNames` are further alternative names, such as `IP:127.0.0.1`. */
+export function makeCertificate(...otherNames: string[]): Certificate {
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-cert-'))
   try {
     const [cert, key] = [join(dir, 'cert'), join(dir, 'key')]
-    const names = ['-subj', '/CN=dns.example', '-addext', 'subjectAltName=DNS:dns.example']
+    const names = ['-subj', '/CN=dns.example', '-addext', ['subjectAltName=DNS:dns.example', ...otherNames].join()]
     const form = ['-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2']
     execFileSync('openssl', ['req', ...form, ...names, '-keyout', key, '-out', cert], { stdio: 'ignore' })
     return { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }
@@ -94,6 +94,35 @@ database:
 zone:
   - domain: example
     file: ${dir}/zone
+`,
+  )
+  return startIn(dir, startProgram({ program: 'knotd', args: ['-c', join(dir, 'knot.conf')] }), port)
+}
+
+/** Starts Knot DNS as a secondary of `example.`. It accepts NOTIFY only from the address `notifier`. */
+export async function startKnotSecondary(port: number, primaryPort: number, notifier: string): Promise<OtherServer> {
+  const dir = mkdtempSync(join(tmpdir(), 'kwtest-knot-'))
+  writeFileSync(
+    join(dir, 'knot.conf'),
+    `server:
+  listen: 127.0.0.1@${port}
+  rundir: ${dir}
+  udp-workers: 1
+  tcp-workers: 1
+database:
+  storage: ${dir}
+remote:
+  - id: primary
+    address: 127.0.0.1@${primaryPort}
+acl:
+  - id: notifier
+    address: ${notifier}
+    action: notify
+zone:
+  - domain: example
+    storage: ${dir}
+    master: primary
+    acl: notifier
 `,
   )
   return startIn(dir, startProgram({ program: 'knotd', args: ['-c', join(dir, 'knot.conf')] }), port)

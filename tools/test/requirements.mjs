@@ -17,7 +17,7 @@ const packagesByPath = [
   [/^(?:apps|packages\/informer|test)\//, ['curl', 'openssl']],
   [/^test\/dns\/.*\.kernel\.ts$/, ['iproute2', 'procps', 'iptables', 'bind9-dnsutils']],
   [/^test\/(?!dns\/).*\.kernel\.ts$/, [...systemPackages.keys()]],
-  [/^test\/dns\/forward/, ['unbound', 'knot']],
+  [/^test\/dns\/(?:forward|notify)/, ['unbound', 'knot']],
   [/^test\/ingress\/(?:churn|reload)/, ['wrk']],
   [/^test\/ingress\/(?:sessions|transparency)/, ['patchelf']],
   [/^test\/ingress\/transparency/, ['gunicorn', 'php-fpm']],

@@ -149,7 +149,7 @@ describe.each(['auto', 'dgram'])('with the backend %s', (udpBackendName) => {
   })
 })
 
-it("divides a worker's cache memory equally among the cache plugins", async () => {
+it("offers all of a worker's cache memory to each cache plugin", async () => {
   const limit = vi.spyOn(process, 'constrainedMemory').mockReturnValue(4e7)
   onTestFinished(() => limit.mockRestore())
   const create = vi.fn(() => ({}))
@@ -166,5 +166,5 @@ it("divides a worker's cache memory equally among the cache plugins", async () =
     plugins,
   })
   onTestFinished(serving.shutDown)
-  expect(create.mock.lastCall[1].cacheBytes).toBe(1e6)
+  expect(create.mock.lastCall[1].cacheBytes).toBe(2e6)
 })

@@ -20,9 +20,8 @@ it.each([
 })
 
 it('passes the memory limits and abandonExchange to plugins', () => {
-  const [limits, upstreams] = [{ pendingQueries: { total: 5 } }, { abandonExchange() {} }]
-  expect(portsOf({ cacheBytes: 7, memoryLimits: limits, upstreamClient: upstreams })).toMatchObject({
-    cacheBytes: 7,
+  const [limits, upstreams] = [{ cacheBytes: 7, pendingQueries: { total: 5 } }, { abandonExchange() {} }]
+  expect(portsOf({ memoryLimits: limits, upstreamClient: upstreams })).toMatchObject({
     ...limits,
     ...upstreams,
   })
@@ -56,7 +55,7 @@ it.each([
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [exchange, answered] = [vi.fn().mockResolvedValueOnce({ kind: 'error' }).mockResolvedValue({ kind }), vi.fn()]
-  const stop = portsOf({ loopProbeClient: { exchange }, listeningAddressOf: async () => ({}) }).probeLoop(
+  const stop = portsOf({ unmeteredClient: { exchange }, listeningAddressOf: async () => ({}) }).probeLoop(
     'a.test.',
     answered,
   )

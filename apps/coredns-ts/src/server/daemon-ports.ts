@@ -7,6 +7,7 @@ import { addressesWithCarrier, wallClockMs } from '@kubewire/daemon-kit/internal
 import type { Ports, Upstream } from '@kubewire/dns-core'
 import { encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import type { BlockFacts } from '@kubewire/dns-core/corefile'
+import { CacheMemory, type DaemonPorts } from '@kubewire/dns-core/internal'
 import type { PluginFiles } from '../config/plugin-files.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
@@ -19,19 +20,19 @@ import type { UpstreamClient, UpstreamServices } from '../upstream/upstream.ts'
 /** The dependencies of `createDaemonPorts`. */
 export interface DaemonPortsOptions extends UpstreamServices {
   readonly log: DaemonLog
-  /** The memory limit of each `cache` plugin. */
-  readonly cacheBytes: number
   readonly files: PluginFiles['ports']
   readonly metrics: MetricStore
   readonly upstreamClient: UpstreamClient
-  /** The client for the `loop` plugin's probes to this server. It records no connection metrics. */
-  readonly loopProbeClient: UpstreamClient
+  /** The client for the `loop` plugin's probes and for NOTIFY messages. It records no connection metrics. */
+  readonly unmeteredClient: UpstreamClient
   /** Whether lines of level `debug` are written. */
   readonly isDebugging: boolean
   /** Provides Kubernetes objects from watches that are shared between plugins and across reloads. */
   readonly watches: Pick<Ports, 'sharedIndex' | 'watchObjects'>
   /** The resolved addresses of the hostnames in `forward` directives. */
   readonly forwardHostAddresses: ReadonlyMap<string, readonly string[]>
+  /** Resolves once the sockets serve this configuration. */
+  readonly listening: Promise<void>
   /**
    * Resolves to the address at which a server block answers, once it is listening. The `loop` plugin sends its probe
    * there.
@@ -41,8 +42,9 @@ export interface DaemonPortsOptions extends UpstreamServices {
   fatal(message: string): void
 }
 
-export function createDaemonPorts(options: DaemonPortsOptions): Ports {
-  const { log, metrics, upstreamClient, isDebugging, schedule, cacheBytes } = options
+export function createDaemonPorts(options: DaemonPortsOptions): DaemonPorts {
+  const { log, metrics, upstreamClient, isDebugging, schedule } = options
+  const { cacheBytes } = options.memoryLimits
   const requestCounter = createRequestCounter(metrics)
   return {
     nowMs: monotonicMs,
@@ -56,6 +58,7 @@ export function createDaemonPorts(options: DaemonPortsOptions): Ports {
     metrics,
     schedule,
     cacheBytes,
+    cacheMemory: new CacheMemory(cacheBytes),
     // The memory budget for queries that are waiting for an upstream server.
     pendingQueries: options.memoryLimits.pendingQueries,
     interfaceAddresses,
@@ -71,6 +74,7 @@ export function createDaemonPorts(options: DaemonPortsOptions): Ports {
     resolveHost: createHostResolver(),
     exchange: upstreamClient.exchange,
     abandonExchange: upstreamClient.abandonExchange,
+    exchangeNotify: (...args) => options.listening.then(() => options.unmeteredClient.exchange(...args)),
     probeLoop: (...args) => startLoopProbe(options, ...args),
     localAddresses,
     hostName: hostname,
@@ -110,7 +114,7 @@ function startLoopProbe(
     if (target === undefined || isStopped) return
     loop?.onAttempt()
     const exchangeOptions = { useTcp: false, timeoutMs: 2000, expireMs: 1000, maxIdle: 0 }
-    const result = await options.loopProbeClient.exchange(target, queryOf(name, rrType.HINFO), exchangeOptions)
+    const result = await options.unmeteredClient.exchange(target, queryOf(name, rrType.HINFO), exchangeOptions)
     if (isStopped) return
     if (result.kind === 'reply') onAnswered()
     else if (monotonicMs() < deadlineMs) timer = setTimeout(() => void probe(), 1000)

@@ -31,7 +31,7 @@ export interface CorefileInstance {
   waitForSync(): Promise<void>
   /** Reports whether every plugin that reads the cluster has received its initial lists. */
   hasSynced(): boolean
-  /** Signals that the sockets now serve this configuration, so that the `loop` plugin can send its probes. */
+  /** Signals that the sockets now serve this configuration, so that loop probes and NOTIFY messages can be sent. */
   markListening(): void
   close(): Promise<void>
 }
@@ -86,14 +86,12 @@ async function startPlugins(
   clusterLease: ClusterLease,
   options: InstanceOptions,
 ): Promise<CorefileInstance> {
-  const { log, metrics, memoryLimits } = options
+  const { log, metrics } = options
   const upstreamClient = createUpstreamClient(options, metrics)
   for (const config of forwardConfigs(plans)) upstreamClient.loadTls(config)
   const watches = await connectPlugins(plans, clusterLease)
-  // A second client, without metrics, for the probes of the `loop` plugin.
-  const loopProbeClient = createUpstreamClient(options)
-  // The memory for caching is divided equally among the server blocks that have the `cache` directive.
-  const cacheCount = plans.filter(({ facts: block }) => block.directives.includes('cache')).length
+  // A second client, without metrics, for the probes of the `loop` plugin and for NOTIFY messages.
+  const unmeteredClient = createUpstreamClient(options)
   let markListening = (): void => {}
   const listening = new Promise<void>((resolve) => {
     markListening = resolve
@@ -103,13 +101,13 @@ async function startPlugins(
   const ports = createDaemonPorts({
     ...options,
     files: files.ports,
-    cacheBytes: memoryLimits.cacheBytes / Math.max(1, cacheCount),
     forwardHostAddresses: await resolveHosts(forwardConfigs(plans).flatMap(forwardHosts)),
     upstreamClient,
-    loopProbeClient,
+    unmeteredClient,
     // The `debug` plugin in any server block enables debug lines for all of them.
     isDebugging: plans.some((plan) => plan.plugins.some(({ definition }) => definition.name === 'debug')),
     watches,
+    listening,
     listeningAddressOf: (block) => listening.then(() => plainDnsAddressOf(server, block)),
   })
   const server: DnsServer = createDnsServer(plans, ports)
@@ -117,7 +115,7 @@ async function startPlugins(
   const closeExceptExtension = async (): Promise<void> => {
     server.close()
     upstreamClient.close()
-    loopProbeClient.close()
+    unmeteredClient.close()
     await clusterLease.close()
   }
   const startErrors = findStartErrors(server)

@@ -114,7 +114,7 @@ describe('pre-encoded responses', () => {
   })
 
   it('are freed when the cache evicts their entry at its memory limit', async () => {
-    const { slowly, hot } = setUp(block('cache'), {}, { cacheBytes: 40_000 })
+    const { slowly, hot } = setUp(block('cache'), {}, { cacheBytes: 20_000 })
     for (let i = 0; i < 100; i++) await slowly(`twice${i >> 1}.test.`)
     expect(hot.sizeBytes).toBeGreaterThan(20_000)
     for (let i = 0; i < 100; i++) await slowly(`once${i}.test.`)

@@ -1,11 +1,11 @@
 // The `transfer` plugin: serves AXFR and IXFR for the zones of the other plugins in its server block (RFC 5936; CoreDNS
 // plugin/transfer). An IXFR client never gets a list of changes: it gets only the SOA if it is up to date, and
-// otherwise the full zone. COMPAT marks behaviour that exists only to match CoreDNS.
+// otherwise the full zone. It also notifies the secondaries when a zone file changes. COMPAT marks behaviour that exists only to match CoreDNS.
 
 import { anyArguments, oneArgument, oneOrMoreArguments } from '../chain/arity.ts'
 import type { Plugin } from '../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import type { Ports } from '../chain/ports.ts'
+import type { Ports, Upstream } from '../chain/ports.ts'
 import type { Directive } from '../corefile/directive.ts'
 import { parseGoIp } from '../kube/go-ip.ts'
 import { foldName, longestZone, type Name } from '../message/name.ts'
@@ -16,11 +16,16 @@ import { rcode, rrType } from '../message/record-types.ts'
 import { authoritativeReply, emptyReply } from '../message/reply.ts'
 import { writeRecord } from '../wire/write-record.ts'
 import { zonesOrBlock } from './shared/zone-arguments.ts'
+import { Secondary, type ZoneNotifier } from './shared/zone-notifier.ts'
 
 interface TransferRule {
   readonly zones: readonly Name[]
   /** The client addresses that may request a transfer. `*` allows all. */
   readonly to: readonly string[]
+  /** Where NOTIFY messages go. */
+  readonly secondaries: readonly Upstream[]
+  /** The address that they come from. */
+  readonly source: string | undefined
 }
 
 /**
@@ -36,7 +41,12 @@ export const transfer: PluginDefinition<readonly TransferRule[]> = definePlugin(
   syntax: '[ZONES...]',
   args: anyArguments,
   properties: {
-    to: { ...oneOrMoreArguments, syntax: 'ADDRESS...|*', summary: 'Addresses that may request a transfer.' },
+    to: {
+      ...oneOrMoreArguments,
+      syntax: 'ADDRESS...|*',
+      summary:
+        'Addresses that may request a transfer. Each is notified, on its port or 53, when a zone of `file` or `auto` is loaded with a new serial.',
+    },
     source: { ...oneArgument, syntax: 'ADDRESS', summary: 'Address that notifications come from.' },
   },
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
@@ -52,22 +62,41 @@ function configureRule(input: ConfigureInput, directive: Directive): TransferRul
     if (text !== '*' && parseGoIp(address) === undefined) input.failPlain(`must specify an IP address: \`${address}'`)
     return address
   })
-  // `source` is only validated. This plugin sends no NOTIFY messages.
   const source = lines.find((line) => line.name.text === 'source')?.args[0]
   if (source !== undefined && parseGoIp(source.text) === undefined) {
     input.fail(`invalid source address ${JSON.stringify(source.text)}`, source)
   }
-  return { zones: zonesOrBlock(input, directive.args), to: addresses }
+  const secondaries = toArgs.flatMap(({ text }): Upstream[] => {
+    const address = parseGoIp(withoutPort(text))
+    return address === undefined ? [] : [{ transport: 'dns', address, port: portOf(text) }]
+  })
+  const zones = zonesOrBlock(input, directive.args)
+  return { zones, to: addresses, secondaries, source: source && parseGoIp(source.text) }
 }
 
-/** Removes the port of `192.0.2.1:53`, `192.0.2.1:domain` or `[2001:db8::1]:53`. Only addresses are compared. */
+/** Removes the port of `192.0.2.1:53`, `192.0.2.1:domain` or `[2001:db8::1]:53`. */
 function withoutPort(text: string): string {
   return /^\[(.*)\](?::[0-9]+)?$/.exec(text)?.[1] ?? text.replace(/^([0-9.]+):[0-9a-z]+$/, '$1')
 }
 
-function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
+/** Returns the port of such an address, or 53 if it has none or names a service. */
+function portOf(text: string): number {
+  return Number(/^(?:\[.*\]|[0-9.]+):([0-9]+)$/.exec(text)?.[1] ?? 53)
+}
+
+function createTransfer(rules: readonly TransferRule[], ports: Ports): ZoneNotifier {
   let zonePlugins: readonly Plugin[] = []
+  const secondariesByRule = new Map(
+    rules.map((rule) => [rule, rule.secondaries.map((target) => new Secondary(target, rule.source, ports))]),
+  )
   return {
+    notifySecondaries(zone) {
+      const rule = ruleFor(rules, zone)
+      for (const secondary of (rule && secondariesByRule.get(rule)) ?? []) secondary.notify(zone)
+    },
+    close() {
+      for (const secondary of [...secondariesByRule.values()].flat()) secondary.close()
+    },
     // Once all plugins of the block exist, remember those that can list a zone.
     join(plugins) {
       zonePlugins = plugins.flatMap(({ plugin }) => (plugin.transfer === undefined ? [] : [plugin]))

@@ -1,10 +1,11 @@
 // Encodes a query in wire format, for upstream exchanges, probes and tests.
 
 import { type Query, questionBytes } from '../message/query.ts'
-import { rrClass, rrType } from '../message/record-types.ts'
+import { opcode, rrClass, rrType } from '../message/record-types.ts'
 import { writeName } from './compress.ts'
 import { writeOpt } from './edns.ts'
 import {
+  aaFlag,
   additionalCountOffset,
   adFlag,
   authorityCountOffset,
@@ -39,7 +40,9 @@ export function writeQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array
   writeUint16(bytes, 0, query.id)
   const queryFlags =
     (query.recursionDesired ? rdFlag : 0) | (query.authenticData ? adFlag : 0) | (query.checkingDisabled ? cdFlag : 0)
-  writeUint16(bytes, flagsOffset, (query.opcode << opcodeShift) | queryFlags)
+  // A NOTIFY has AA set (RFC 1996 §4.5).
+  const notifyFlags = query.opcode === opcode.NOTIFY ? aaFlag : 0
+  writeUint16(bytes, flagsOffset, (query.opcode << opcodeShift) | queryFlags | notifyFlags)
   writeUint16(bytes, questionCountOffset, 1)
   // The last two arguments disable name compression.
   let at = writeName(bytes, headerBytes, bytes.length, query.name, undefined, false)

@@ -7,15 +7,16 @@
 import { evictionKeyOf, evictionKeysOfChange, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
 import type { ZoneOptions } from '../../kube/zone-options.ts'
+import type { CacheMemory, MemoryUser } from '../../limits/cache-memory.ts'
 import { foldName, longestZone, type Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import type { KubernetesPlugin } from '../kubernetes/kubernetes.ts'
 import type { CacheConfig } from './cache-config.ts'
 import { type CacheItem, remainingSeconds, supersede } from './cache-item.ts'
-import { ItemQueue } from './item-queue.ts'
+import { bytesOf, ItemQueue } from './item-queue.ts'
 import { RecentChanges } from './recent-changes.ts'
 
-type CacheType = 'success' | 'denial'
+export type CacheType = 'success' | 'denial'
 
 /** Returns which of the two caches stores a class of replies. */
 export function cacheTypeOf(replyClass: CacheItem['replyClass']): CacheType {
@@ -35,12 +36,18 @@ export class CacheStore {
   /** The recent cluster changes, so that a reply that became outdated while it was in flight is not stored. */
   readonly changes: RecentChanges = new RecentChanges()
 
-  /** The memory limit of each of the two caches. */
-  private readonly maxQueueBytes: number
+  private readonly memory: CacheMemory
+  private readonly memoryUsers: { readonly [cacheType in CacheType]: MemoryUser } = {
+    success: this.asMemoryUser('success'),
+    denial: this.asMemoryUser('denial'),
+  }
+  private readonly onEvicted: (cacheType: CacheType) => void
 
-  constructor(config: CacheConfig, maxBytes: number = Number.POSITIVE_INFINITY) {
-    this.maxQueueBytes = maxBytes / 2
+  /** `onEvicted` is called for each item that gives way to a new one, which may belong to another store. */
+  constructor(config: CacheConfig, memory: CacheMemory, onEvicted: (cacheType: CacheType) => void) {
     this.config = config
+    this.memory = memory
+    this.onEvicted = onEvicted
   }
 
   size(cacheType: CacheType): number {
@@ -63,15 +70,8 @@ export class CacheStore {
    * and `prefersPositive` is set (`serve_stale_policy prefer_positive`).
    */
   get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
-    const usable = (item: CacheItem | undefined): CacheItem | undefined => {
-      if (item === undefined) return undefined
-      const secondsLeft = remainingSeconds(item, nowMs)
-      if (secondsLeft > 0) return item
-      const staleSeconds = -secondsLeft
-      return staleSeconds < staleMs / 1000 ? item : undefined
-    }
-    const success = usable(this.queues.success.get(key))
-    const denial = usable(this.queues.denial.get(key))
+    const success = ifUsable(this.queues.success.get(key), nowMs, staleMs)
+    const denial = ifUsable(this.queues.denial.get(key), nowMs, staleMs)
     if (success === undefined || denial === undefined) return success ?? denial
     if (prefersPositive && staleMs > 0) return success
     return denial.rcode === rcode.SERVFAIL ? success : denial
@@ -94,9 +94,9 @@ export class CacheStore {
 
   /**
    * Stores an item that depends on `evictionKeys`. If `replacesDenial` is set, a success also removes the denial with
-   * the same key. Returns the number of old items that were evicted to stay within the capacity and the memory limit.
+   * the same key. Old items are evicted to stay within the capacity and the memory limit.
    */
-  set(item: CacheItem, evictionKeys: readonly string[], replacesDenial: boolean): number {
+  set(item: CacheItem, evictionKeys: readonly string[], replacesDenial: boolean): void {
     const { key } = item
     const cacheType = cacheTypeOf(item.replyClass)
     const queue = this.queues[cacheType]
@@ -108,12 +108,9 @@ export class CacheStore {
     if (cacheType === 'success' && replacesDenial) this.remove('denial', key)
     for (const evictionKey of evictionKeys) this.addEvictionKey(item, evictionKey)
     queue.add(item)
-    let evicted = 0
-    while (queue.oldest !== undefined && this.isOverLimit(cacheType)) {
-      this.remove(cacheType, queue.oldest.key)
-      evicted++
-    }
-    return evicted
+    this.memory.account(this.memoryUsers[cacheType], bytesOf(item))
+    while (queue.size > this.config[cacheType].capacity) this.evictOldest(cacheType)
+    this.memory.shrink(item.storedMs)
   }
 
   /**
@@ -128,9 +125,18 @@ export class CacheStore {
     })
   }
 
-  private isOverLimit(cacheType: CacheType): boolean {
-    const { size, bytes } = this.queues[cacheType]
-    return size > this.config[cacheType].capacity || bytes > this.maxQueueBytes
+  private asMemoryUser(cacheType: CacheType): MemoryUser {
+    const queue = this.queues[cacheType]
+    return {
+      bytes: () => queue.bytes,
+      isOldestDead: (nowMs) => ifUsable(queue.oldest, nowMs, this.config.stale?.upToMs ?? 0) === undefined,
+      evictOldest: () => this.evictOldest(cacheType),
+    }
+  }
+
+  private evictOldest(cacheType: CacheType): void {
+    const { oldest } = this.queues[cacheType]
+    if (oldest !== undefined && this.remove(cacheType, oldest.key)) this.onEvicted(cacheType)
   }
 
   /** Removes an item from one cache, and reports whether it was there. */
@@ -139,6 +145,7 @@ export class CacheStore {
     if (item === undefined) return false
     supersede(item)
     this.queues[cacheType].delete(item)
+    this.memory.account(this.memoryUsers[cacheType], -bytesOf(item))
     for (const evictionKey of item.evictionKeys) {
       // Keep the key in the index if the item in the other cache has the same eviction key.
       if (this.peek(key)?.evictionKeys.includes(evictionKey)) continue
@@ -179,4 +186,13 @@ export class CacheStore {
     }
     return dropped
   }
+}
+
+/** Returns an item if it is fresh, or expired less than `staleMs` ago. */
+function ifUsable(item: CacheItem | undefined, nowMs: number, staleMs: number): CacheItem | undefined {
+  if (item === undefined) return undefined
+  const secondsLeft = remainingSeconds(item, nowMs)
+  if (secondsLeft > 0) return item
+  const staleSeconds = -secondsLeft
+  return staleSeconds < staleMs / 1000 ? item : undefined
 }

@@ -11,9 +11,10 @@
 
 import { anyArguments } from '../../chain/arity.ts'
 import { coveringAncestorOf } from '../../chain/covering-ancestor.ts'
+import type { DaemonPorts } from '../../chain/daemon-ports.ts'
 import type { Context, Plugin } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
-import type { Ports } from '../../chain/ports.ts'
+import { CacheMemory } from '../../limits/cache-memory.ts'
 import { foldName, hasZoneUnder, longestZone } from '../../message/name.ts'
 import { next } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
@@ -21,7 +22,7 @@ import { opcode } from '../../message/record-types.ts'
 import { isExternal } from '../k8s-external.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
 import { type CacheConfig, cacheProperties, configureCache } from './cache-config.ts'
-import { type CacheState, cacheTypeLabels, metricLabels } from './cache-state.ts'
+import { type CacheState, cacheTypeLabels, metricLabels, reportEviction } from './cache-state.ts'
 import { CacheStore, cacheTypeOf } from './cache-store.ts'
 import { unpackReply } from './packed-reply.ts'
 import { queryAndStore } from './query-and-store.ts'
@@ -43,9 +44,11 @@ export const cache: PluginDefinition<CacheConfig> = definePlugin({
   create: (config, ports) => createCache(config, ports),
 })
 
-function createCache(config: CacheConfig, ports: Ports): Plugin {
-  const store = new CacheStore(config, ports.cacheBytes)
-  const state: CacheState = { config, ports, store, zonesLabel: config.zones.join(','), watchingPlugins: [] }
+function createCache(config: CacheConfig, ports: DaemonPorts): Plugin {
+  const memory = ports.cacheMemory ?? new CacheMemory(ports.cacheBytes)
+  const store = new CacheStore(config, memory, (cacheType) => reportEviction(state, cacheType))
+  const zonesLabel = config.zones.join(',')
+  const state: CacheState = { config, ports, store, zonesLabel, watchingPlugins: [], storedBy: undefined }
   return {
     handle(query, context) {
       const name = foldName(query.name)

@@ -49,7 +49,7 @@ export class ItemQueue {
   }
 }
 
-function bytesOf({ key, packed, evictionKeys }: CacheItem): number {
+export function bytesOf({ key, packed, evictionKeys }: CacheItem): number {
   // The key is counted at two bytes per character. `packed` is the response in wire format, one byte per character.
   return itemBytes + 2 * key.length + packed.length + evictionKeyBytes * evictionKeys.length
 }

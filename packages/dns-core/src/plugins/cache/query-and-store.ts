@@ -20,8 +20,7 @@ import {
   withoutOpt,
   withUniformTtl,
 } from './cache-item.ts'
-import { type CacheState, cacheTypeLabels } from './cache-state.ts'
-import { cacheTypeOf } from './cache-store.ts'
+import { type CacheState, reportSize } from './cache-state.ts'
 import { packReply } from './packed-reply.ts'
 
 /**
@@ -119,15 +118,10 @@ function storeReply(
   // If no plugin has changed the upstream's reply, its original bytes can be stored without encoding it again.
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
   const item = createItem(key, packed, classified, ports.nowMs())
-  const evicted = store.set(item, evictionKeys, replacesDenial(config, reason, query, reply))
-  if (evicted > 0)
-    ports.metrics.add(
-      'coredns_cache_evictions_total',
-      cacheTypeLabels(state, context, cacheTypeOf(replyClass)),
-      evicted,
-    )
-  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'success'), store.size('success'))
-  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'denial'), store.size('denial'))
+  state.storedBy = context.server
+  store.set(item, evictionKeys, replacesDenial(config, reason, query, reply))
+  reportSize(state, 'success')
+  reportSize(state, 'denial')
 }
 
 /** Returns the eviction keys of a reply. `aliases` are the names that later plugins looked up to build it. */

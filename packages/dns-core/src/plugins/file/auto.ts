@@ -12,6 +12,7 @@ import { compileGoRegexp, fillGroups, type GoRegexp, mustCompile } from '../../g
 import { isUnder, type Name } from '../../message/name.ts'
 import { pollEvery } from '../shared/poll-every.ts'
 import { pathAtRoot, zonesOrBlock } from '../shared/zone-arguments.ts'
+import { createSerialAnnouncer } from './announce-serials.ts'
 import {
   defaultReloadMs,
   loadZone,
@@ -80,6 +81,7 @@ function patternOf(input: ConfigureInput, token: DirectiveToken): GoRegexp {
 function createAuto(config: AutoConfig, ports: Ports): Plugin {
   const { directory, reloadMs } = config
   const zones = new Map<Name, ServedZone>()
+  const { join, announceChanges } = createSerialAnnouncer(zones)
   const scan = (): void => {
     const pathsByZone = listZoneFiles(config, ports)
     const listingError = ports.fileError?.(directory)
@@ -96,6 +98,7 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
       ports.log('info', `plugin/auto: Deleting zone \`${name}'`)
     }
     for (const [name, path] of pathsByZone) load(name, path)
+    announceChanges()
   }
   // Reloads a zone that is already served from this file, or else adds it.
   const load = (name: Name, path: string): void => {
@@ -114,6 +117,7 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
   scan()
   return {
     ...serveZones(zones, { fallthrough: [], allowedZones: config.zones }),
+    join,
     close: pollEvery(ports, reloadMs, scan),
   }
 }

@@ -9,6 +9,7 @@ import { drop } from '../../message/outcome.ts'
 import { opcode } from '../../message/record-types.ts'
 import { pollEvery } from '../shared/poll-every.ts'
 import { fallthroughZones, pathAtRoot, zonesOrBlock } from '../shared/zone-arguments.ts'
+import { createSerialAnnouncer } from './announce-serials.ts'
 import {
   defaultReloadMs,
   loadZone,
@@ -79,12 +80,15 @@ function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin 
   // One timer polls all zones, even those with `reload 0`, at the shortest interval above 0. If there is no such
   // interval, `Math.min` returns infinity, for which `pollEvery` starts no timer.
   const reloadMs = Math.min(...sources.map((source) => source.reloadMs).filter((ms) => ms > 0))
+  const { join, announceChanges } = createSerialAnnouncer(zones)
   const poll = (): void => {
     for (const error of load()) if (error !== undefined) ports.log('error', `plugin/file: ${error}`)
+    announceChanges()
   }
   const served = serveZones(zones, { fallthrough })
   return {
     ...served,
+    join,
     handle(query, context) {
       const outcome = served.handle?.(query, context)
       // `handle` is optional in the `Plugin` type, but `serveZones` always defines it.
