@@ -1,63 +1,9 @@
-// `pnpm patience [WORD]`: the time to the first rules of kube-proxy and kube-proxy-ts behind each fault. Exits 1 unless
-// ours takes at most 1.25 times as long plus two seconds, with no more lists. Needs root and `pnpm originals`.
+// `pnpm patience [WORD]`: compares the API client with client-go behind a slow or failing API server. WORD selects cases by
+// name; `election` selects all those of leader election. Needs root, Go and `pnpm originals`.
 
-import { originalBinary } from '../../harness/api-server.ts'
-import { bundleDaemon } from '../../harness/daemon.ts'
-import { createNetns, type Netns } from '../../harness/netns.ts'
-import { cases, type Fault } from './cases.ts'
-import { frontPort } from './faulty-front.ts'
+import { compareElections } from './elections.ts'
+import { compareFirstRules } from './first-rules.ts'
 
-interface Result {
-  /** Absent if no rules came. */
-  readonly seconds?: number
-  readonly lists: number
-  readonly log?: string
-}
-
-const child = await bundleDaemon('test/informer/patience/measure-child.ts')
-const ourCommand = [process.execPath, await bundleDaemon('kube-proxy-ts')]
-
-console.log('| Fault | kube-proxy | kube-proxy-ts | |\n| --- | --: | --: | --- |')
-for (const [name, fault] of Object.entries(cases).filter(([name]) => name.includes(process.argv[2] ?? ''))) {
-  const [theirs, ours] = await Promise.all([
-    measure(name, fault, [originalBinary('kube-proxy')]),
-    measure(name, fault, ourCommand),
-  ])
-  const isInTime = ours.seconds !== undefined && ours.seconds <= 1.25 * (theirs.seconds ?? Number.NaN) + 2
-  const isOk = isInTime && ours.lists <= theirs.lists
-  console.log(`| ${name} | ${printResult(theirs)} | ${printResult(ours)} | ${isOk ? 'ok' : 'NOT OK'} |`)
-  for (const { log } of [theirs, ours]) if (log) console.error(log)
-  if (!isOk) process.exitCode = 1
-}
-
-async function measure(name: string, fault: Fault, command: readonly string[]): Promise<Result> {
-  const addresses = {
-    none: ['192.0.2.1'],
-    silent: ['192.0.2.1', '192.0.2.2'],
-    unroutable: ['192.0.2.1', '2001:db8::1'],
-  }[fault.otherAddress ?? 'none']
-  const netns = await createNetns('wait', { hosts: addresses.map((address) => `${address} api.invalid\n`).join('') })
-  try {
-    await netns.addAddresses(['192.0.2.1', '192.0.2.2'])
-    await dropPackets(netns, fault)
-    return JSON.parse(await netns.mustRun(process.execPath, [child, name, ...command], { timeoutMs: 200_000 }))
-  } finally {
-    await netns.close()
-  }
-}
-
-async function dropPackets(netns: Netns, { otherAddress, delayMs }: Fault): Promise<void> {
-  const syn = `tcp dport ${frontPort} tcp flags syn`
-  const rules = []
-  if (otherAddress === 'silent') rules.push(`ip daddr 192.0.2.1 ${syn} drop`)
-  if (delayMs) rules.push(`${syn} tcp sport != @seen add @seen { tcp sport } drop`)
-  const input = `table ip faults {
-    set seen { type inet_service; flags dynamic; }
-    chain input { type filter hook input priority 0; ${rules.map((rule) => `${rule};`).join(' ')} }
-  }`
-  await netns.mustRun('nft', ['-f', '-'], { input })
-}
-
-function printResult({ seconds, lists }: Result): string {
-  return `${seconds === undefined ? 'no rules' : `${seconds.toFixed(1)} s`}, ${lists} ${lists === 1 ? 'list' : 'lists'}`
-}
+const word = process.argv[2] ?? ''
+const results = [await compareElections(word), await compareFirstRules(word)]
+process.exitCode = results.includes(false) ? 1 : 0

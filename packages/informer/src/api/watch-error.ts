@@ -20,6 +20,11 @@ export interface WatchErrorParts {
   readonly cause?: unknown
 }
 
+/** The parts of an error that the same call would meet again, whatever its code says. */
+interface PermanentErrorParts extends WatchErrorParts {
+  readonly isPermanent: true
+}
+
 /**
  * A failed request to the API server, or an exception in a transform or index function. Informers emit it on `errors$`
  * and in `status$`, and keep running. `Cluster.request` rejects with it.
@@ -31,7 +36,7 @@ export class WatchError extends Error {
   readonly step: WatchStep
   /** The API server's response, if there was one. */
   readonly status?: Status
-  /** Whether the same attempt may succeed later. */
+  /** Whether the same attempt may succeed later. After a POST without a response, the object may exist already. */
   readonly isRetryable: boolean
   /** Delay until the next attempt, when one is planned. */
   readonly retryInMs?: number
@@ -42,14 +47,35 @@ export class WatchError extends Error {
     this.step = parts.step
     if (parts.status !== undefined) this.status = parts.status
     if (parts.retryInMs !== undefined) this.retryInMs = parts.retryInMs
-    this.isRetryable = isRetryableCode(parts.code, parts.status)
+    this.isRetryable = !('isPermanent' in parts) && isRetryableCode(parts.code, parts.status)
   }
+}
+
+/** Creates an error that is not retryable, such as one for input that the client rejects. */
+export function permanentError(parts: WatchErrorParts): WatchError {
+  const permanentParts: PermanentErrorParts = { ...parts, isPermanent: true }
+  return new WatchError(permanentParts)
+}
+
+/** Returns a copy of the error with some parts replaced. An error that is not retryable stays so. */
+export function copyError(error: WatchError, replaced: Partial<WatchErrorParts>): WatchError {
+  const parts = { ...partsOf(error), ...replaced }
+  return error.isRetryable ? new WatchError(parts) : permanentError(parts)
 }
 
 /** Returns a copy of the error with `retryInMs` set. */
 export function withRetryDelay(error: WatchError, retryInMs: number): WatchError {
-  const { code, step, message, status, cause } = error
-  return new WatchError({ code, step, message, retryInMs, cause, ...(status === undefined ? {} : { status }) })
+  return copyError(error, { retryInMs })
+}
+
+/** Makes an error permanent if the caller has aborted the call. A signal that timed out leaves it as it is. */
+export function afterAbort(error: WatchError, { aborted, reason }: AbortSignal): WatchError {
+  const isTimeout = typeof reason === 'object' && reason?.name === 'TimeoutError'
+  return aborted && !isTimeout && error.isRetryable ? permanentError(partsOf(error)) : error
+}
+
+function partsOf({ code, step, message, status, cause }: WatchError): WatchErrorParts {
+  return { code, step, message, cause, ...(status === undefined ? {} : { status }) }
 }
 
 /** Wraps an exception from a request as an `INF_CONNECT` error. A `WatchError` is returned unchanged. */

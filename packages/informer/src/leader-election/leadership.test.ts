@@ -128,17 +128,17 @@ describe('watchLeadership', () => {
   })
 
   describe('if a renewal conflicts and requests are slow', () => {
-    /** Starts a leader whose renewal at 2 s conflicts. Its next requests take `latenciesMs`, or time out. */
-    async function leaderWithLatencies(latenciesMs) {
+    /** Starts a leader whose renewal at 2 s conflicts. Its requests then take `latencyOf` milliseconds, or time out. */
+    async function leaderWithLatencies(latencyOf) {
       const { server, cluster } = leaseServer()
       const clock = fakeClock()
-      const pending = []
+      let isSlow = false
       const slow = {
         ...cluster,
         request: async (request) => {
-          const latencyMs = pending.shift() ?? 0
+          const latencyMs = isSlow ? latencyOf(request) : 0
           if (latencyMs > 0) await clock.sleep(Math.min(latencyMs, request.timeoutMs), request.signal)
-          if (latencyMs > request.timeoutMs)
+          if (request.signal?.aborted || latencyMs > request.timeoutMs)
             throw new WatchError({ code: 'INF_CONNECT', step: 'request', message: 'timed out' })
           return cluster.request(request)
         },
@@ -146,15 +146,15 @@ describe('watchLeadership', () => {
       const leader = candidate(slow, 'one', clock)
       await settle()
       server.lease = { ...server.lease, metadata: { ...server.lease.metadata, resourceVersion: '99' } }
-      pending.push(...latenciesMs)
+      isSlow = true
       return { clock, leader }
     }
 
     it.each([
-      ['the read', [7_000, 60_000]],
-      ['the second write', [3_000, 3_000, 60_000]],
-    ])('gives up leadership at the renew deadline if %s hangs', async (_, latenciesMs) => {
-      const { clock, leader } = await leaderWithLatencies(latenciesMs)
+      ['the read', ({ method }) => (method === 'GET' ? 60_000 : 7_000)],
+      ['the second write', ({ body }) => (body?.metadata.resourceVersion === '99' ? 60_000 : 3_000)],
+    ])('gives up leadership at the renew deadline if %s always hangs', async (_, latencyOf) => {
+      const { clock, leader } = await leaderWithLatencies(latencyOf)
       await clock.advance(9_900)
       expect(leader.log).toEqual(['leads one'])
       await clock.advance(200)
@@ -163,10 +163,70 @@ describe('watchLeadership', () => {
     })
 
     it('keeps leadership if all three requests finish before the renew deadline', async () => {
-      const { clock, leader } = await leaderWithLatencies([2_600, 2_600, 2_600])
+      const { clock, leader } = await leaderWithLatencies(() => 2_600)
       await clock.advance(30_000)
       expect([leader.log, leader.errors]).toEqual([['leads one'], []])
       leader.stop()
+    })
+  })
+
+  describe('behind a faulty server', () => {
+    /**
+     * Runs a leader for a minute, and returns its log. The fault begins with the renewal at 2 s. `treat` gets the number
+     * of a request and the time, and returns the delay of the response in milliseconds, or what else happens.
+     */
+    async function leadBehind(treat) {
+      const { server, cluster } = leaseServer()
+      const clock = fakeClock()
+      const startMs = clock.nowMs()
+      let count = 0
+      const request = async (request) => {
+        const atMs = clock.nowMs() - startMs
+        const treatment = atMs < 2000 ? 0 : treat(count++, atMs)
+        if (treatment === 503) throw errorOfStatus({ code: 503 }, 'request', 'lease')
+        const [result] = await Promise.allSettled([treatment === 'ignored' ? undefined : cluster.request(request)])
+        const delayMs = typeof treatment === 'number' ? treatment : Number.POSITIVE_INFINITY
+        if (delayMs > 0) await clock.sleep(Math.min(delayMs, request.timeoutMs), request.signal)
+        if (request.signal?.aborted || delayMs > request.timeoutMs) throw new Error('timed out')
+        return result.status === 'fulfilled' ? result.value : Promise.reject(result.reason)
+      }
+      const leader = candidate({ ...cluster, request }, 'one', clock)
+      await settle()
+      onTestFinished(leader.stop)
+      return { ...leader, clock, server, requests: () => count }
+    }
+
+    it.each([
+      ['one renewal is ignored', (index) => (index === 0 ? 'ignored' : 0)],
+      ['one response is lost', (index) => (index === 0 ? 'lost' : 0)],
+      ['the server answers 503 until a second before the deadline', (_, atMs) => (atMs <= 9000 ? 503 : 0)],
+      ['responses are lost until a second before the deadline', (_, atMs) => (atMs <= 9000 ? 'lost' : 50)],
+      ['every response takes 4.9 s', () => 4900],
+      ['the only response takes 7.9 s', (index, atMs) => (index === 0 ? 7900 : atMs < 9900 ? 'ignored' : 0)],
+    ])('keeps its term if %s', async (_, treat) => {
+      const { clock, log } = await leadBehind(treat)
+      await clock.advance(60_000)
+      expect(log).toEqual(['leads one'])
+    })
+
+    it.each([
+      ['requests are ignored', () => 'ignored'],
+      ['responses are lost', () => 'lost'],
+      ['a response takes 8.1 s', () => 8100],
+    ])('steps down at the deadline if %s, after few requests and with one error', async (_, treat) => {
+      const { clock, log, errors, requests } = await leadBehind(treat)
+      await clock.advance(9_999)
+      expect(log).toEqual(['leads one'])
+      await clock.advance(1)
+      expect([log, errors, requests()]).toEqual([['leads one', 'follows one'], ['INF_CONNECT'], 7])
+    })
+
+    it('steps down at once if an attempt beside a hanging one finds another leader', async () => {
+      const { clock, log, server } = await leadBehind((index) => (index === 0 ? 'ignored' : 0))
+      await clock.advance(3000)
+      server.lease = { metadata: { resourceVersion: '99' }, spec: { holderIdentity: 'two', leaseDurationSeconds: 15 } }
+      await clock.advance(1000)
+      expect(log).toEqual(['leads one', 'follows two'])
     })
   })
 

@@ -12,7 +12,8 @@ import { type Clock, systemClock, wallClockMs } from '../clock.ts'
 import { createErrorLog } from '../error-log.ts'
 import { onAbort } from '../on-abort.ts'
 import { holdsLease, initialLeaseState, type LeaseState, leaseHolder } from './lease-machine.ts'
-import { type ElectionSettings, msUntilRenewDeadline, releaseLease, tryAcquireOrRenew } from './lease-requests.ts'
+import { type ElectionSettings, releaseLease, tryAcquireOrRenew } from './lease-requests.ts'
+import { renewLease } from './renew-lease.ts'
 
 /**
  * The Lease and the timing of an election. `leaseDurationSeconds` must exceed `renewDeadlineSeconds`, which must exceed
@@ -225,7 +226,7 @@ async function runElection(
     await onChange(leadership)
   }
   while (!signal.aborted) {
-    const attempt = await tryAcquireOrRenew(cluster, election, state, signal)
+    const attempt = await (lastReported?.isLeader ? renewLease : tryAcquireOrRenew)(cluster, election, state, signal)
     state = attempt.state
     isWriteInDoubt = signal.aborted && !attempt.isLeaderKnown
     if (signal.aborted) break
@@ -233,9 +234,9 @@ async function runElection(
     // check whether it has passed its renew deadline.
     if (attempt.isLeaderKnown || lastReported?.isLeader)
       await reportIfChanged({ isLeader: isLeaderWithinDeadline(state, election) })
-    // A leader wakes up no later than its renew deadline. Other candidates add jitter.
+    // A leader's period counts from the start of its renewal, as its deadline does. Other candidates add jitter.
     const pauseMs = lastReported?.isLeader
-      ? Math.min(retryPeriodMs, msUntilRenewDeadline(state, election))
+      ? Math.max(0, (state.renewedAtMs ?? 0) + retryPeriodMs - clock.nowMs())
       : retryPeriodMs * (1 + jitterFactor * random())
     await clock.sleep(pauseMs, signal)
     // If the deadline passed during the pause, step down before the next request, which may hang.

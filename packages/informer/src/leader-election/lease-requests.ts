@@ -4,7 +4,7 @@
 import { resourcePath } from '../api/resource.ts'
 import type { Cluster, ClusterRequest } from '../api/source.ts'
 import { unthrottled } from '../api/unthrottled.ts'
-import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
+import { asWatchError, isConflict, permanentError, WatchError } from '../api/watch-error.ts'
 import type { Clock } from '../clock.ts'
 import {
   buildAcquiredLease,
@@ -40,7 +40,7 @@ export function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs
   return Math.max(0, state.renewedAtMs + renewDeadlineMs - clock.nowMs())
 }
 
-interface AttemptResult {
+export interface AttemptResult {
   readonly state: LeaseState
   /** True if the attempt established who leads. False after an error or a lost race. */
   readonly isLeaderKnown: boolean
@@ -54,8 +54,7 @@ export async function tryAcquireOrRenew(
   signal: AbortSignal,
 ): Promise<AttemptResult> {
   const { candidate, clock } = election
-  // An attempt makes up to three requests. They share one deadline. Otherwise a leader could still be waiting for
-  // them when its Lease expires.
+  // An attempt makes up to three requests. They share one deadline.
   const deadlineMs = clock.nowMs() + attemptTimeoutMs(state, election)
   const limits = (): RequestLimits => ({ signal, timeoutMs: Math.max(1, deadlineMs - clock.nowMs()) })
   try {
@@ -81,14 +80,13 @@ export async function tryAcquireOrRenew(
 }
 
 /**
- * Returns how long one attempt may take. For the holder of the Lease it is the time left until its renew deadline, so
- * that a hanging request cannot hide the loss of leadership for long. That time is raised to at least one second, and
- * capped at `renewDeadlineMs`. Other candidates get `renewDeadlineMs`.
+ * Returns how long one attempt may take. A leader that has stepped down waits only a second, because it has to renew
+ * before its Lease expires to lead again without competition.
  */
 function attemptTimeoutMs(state: LeaseState, election: ElectionSettings): number {
   const { candidate, clock, renewDeadlineMs } = election
-  if (!holdsLease(state, candidate, clock.nowMs())) return renewDeadlineMs
-  return Math.min(Math.max(1000, msUntilRenewDeadline(state, election)), renewDeadlineMs)
+  const hasSteppedDown = holdsLease(state, candidate, clock.nowMs()) && msUntilRenewDeadline(state, election) === 0
+  return hasSteppedDown ? Math.min(1000, renewDeadlineMs) : renewDeadlineMs
 }
 
 interface RequestLimits {
@@ -146,7 +144,7 @@ function requestLease(
 ): Promise<Lease> {
   if (!name || !namespace) {
     const message = 'expected a name and a namespace for the Lease'
-    throw new WatchError({ code: 'INF_REQUEST', step: 'request', message })
+    throw permanentError({ code: 'INF_REQUEST', step: 'request', message })
   }
   const path = resourcePath(leases, request.method === 'POST' ? { namespace } : { namespace, name })
   return cluster.request(unthrottled({ ...request, path }))
