@@ -125,6 +125,20 @@ describe('a rotated token', () => {
     await cluster.close()
     await second.close()
   })
+
+  it("is read again for client-node's KubeConfig, which keeps a token for a minute", async () => {
+    const tokenFile = file('projected', 'revoked')
+    const config = new KubeConfig()
+    config.loadFromString(server.kubeconfig())
+    // The user that `loadFromCluster` defines.
+    config.users = [{ name: config.getCurrentUser().name, authProvider: { name: 'tokenFile', config: { tokenFile } } }]
+    const cluster = await connectCluster(config)
+    const list = () => cluster.request({ method: 'GET', path: '/api/v1/namespaces' })
+    await expect(list()).rejects.toMatchObject({ code: 'INF_UNAUTHORIZED' })
+    file('projected', 'first')
+    await expect(list()).resolves.toMatchObject({ kind: 'NamespaceList' })
+    await cluster.close()
+  })
 })
 
 describe('requests', () => {

@@ -1,7 +1,7 @@
 // Derives an informer's `status$` from the state of its watch, and implements `Informer.synced`.
 
 import { BehaviorSubject } from 'rxjs'
-import { WatchError } from './api/watch-error.ts'
+import { permanentError, WatchError } from './api/watch-error.ts'
 import { onAbort } from './on-abort.ts'
 import type { WatchState } from './watch/watch-state.ts'
 
@@ -96,7 +96,8 @@ function notSyncedError(reason: unknown, { lastError }: InformerStatus): unknown
   if (lastError === undefined || !(reason instanceof Error)) return reason
   const { code, step, status } = lastError
   const message = `${reason.message}; last error: ${lastError.message}`
-  const error = new WatchError({ code, step, message, cause: lastError, ...(status === undefined ? {} : { status }) })
+  const parts = { code, step, message, cause: lastError, ...(status === undefined ? {} : { status }) }
+  const error = reason.name === 'TimeoutError' ? new WatchError(parts) : permanentError(parts)
   return Object.assign(error, { name: reason.name })
 }
 

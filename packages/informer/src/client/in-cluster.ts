@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises'
 import type { Cluster } from '../api/source.ts'
-import { WatchError } from '../api/watch-error.ts'
+import { permanentError } from '../api/watch-error.ts'
 import { createCachedFileReader } from './auth/read-file.ts'
 import type { ClientOptions } from './http/client-options.ts'
 import { createHttpCluster } from './http/http-cluster.ts'
@@ -30,7 +30,7 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
   const port = env['KUBERNETES_SERVICE_PORT']
   if (!host || !port) {
     const message = 'not running in a Pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set'
-    throw new WatchError({ code: 'INF_CONNECT', step: 'connect', message })
+    throw permanentError({ code: 'INF_CONNECT', step: 'connect', message })
   }
   const tokenFile = createCachedFileReader(`${directory}/token`)
   // If the file cannot be read, the reader returns '', and an empty `ca` selects the system's CAs.

@@ -1,12 +1,14 @@
 // Obtains the server URL and credentials from a `KubeConfig` of `@kubernetes/client-node` that the caller passed to
 // `connectCluster`. Only its public methods are used.
 
-import { WatchError } from '../../api/watch-error.ts'
+import { permanentError } from '../../api/watch-error.ts'
 import type { ApiServerAuth, Credentials } from '../http/login.ts'
 import type { TlsMaterial } from '../transport/tls-material.ts'
 import { createExecCredentialProvider } from './exec-credentials.ts'
 import { normalizeServerUrl } from './kubeconfig.ts'
 import { type LoadedKubeConfig, withoutExecPlugin } from './kubeconfig-view.ts'
+import { providerTokenFile } from './provider-token.ts'
+import { type CachedFileReader, createCachedFileReader } from './read-file.ts'
 
 /**
  * Returns the server and credentials of the current context. If `config` has `getCurrentContext`, as client-node's
@@ -17,10 +19,11 @@ export function clientNodeCredentials(config: LoadedKubeConfig): ApiServerAuth {
   const cluster = config.getCurrentCluster()
   if (!cluster?.server) {
     const message = 'expected a current cluster in the KubeConfig'
-    throw new WatchError({ code: 'INF_CONNECT', step: 'connect', message })
+    throw permanentError({ code: 'INF_CONNECT', step: 'connect', message })
   }
   const server = normalizeServerUrl(cluster.server)
-  const { exec, impersonateUser } = config.getCurrentUser?.() ?? {}
+  const user = config.getCurrentUser?.() ?? {}
+  const { exec, impersonateUser } = user
   // client-node rejects plain HTTP, which `kubectl proxy` needs. Bypass client-node for such servers, and send no
   // credentials.
   if (!server.startsWith('https:')) {
@@ -32,10 +35,16 @@ export function clientNodeCredentials(config: LoadedKubeConfig): ApiServerAuth {
   const execProvider = exec
     ? createExecCredentialProvider(exec, async () => clusterInfo(server, (await readRequestOptions(configView)).tls))
     : undefined
+  // client-node keeps the content of a token file for a minute, and cannot be made to read it sooner. So once its token
+  // has been rejected, the file is read here. A `token` of the user takes precedence over the file.
+  const tokenPath = 'token' in user && user.token ? undefined : providerTokenFile(user)
+  let tokenFile: CachedFileReader | undefined
   return {
     server,
     credentials: async (signal) => {
       const { headers, tls } = await readRequestOptions(configView)
+      if (tokenFile !== undefined)
+        return { headers: { ...headers, Authorization: `Bearer ${(await tokenFile.read()).trim()}` }, tls }
       // As in kubectl, static credentials take precedence over the exec plugin.
       const hasStaticCredentials = 'Authorization' in headers || Boolean(tls.cert)
       if (execProvider === undefined || hasStaticCredentials) return { headers, tls }
@@ -45,7 +54,11 @@ export function clientNodeCredentials(config: LoadedKubeConfig): ApiServerAuth {
         tls: cert && key ? { ...tls, cert, key } : tls,
       }
     },
-    refresh: () => execProvider?.forget(),
+    refresh: () => {
+      execProvider?.forget()
+      if (tokenPath !== undefined) tokenFile ??= createCachedFileReader(tokenPath)
+      tokenFile?.expireCache()
+    },
   }
 }
 

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { decodeDocuments, decodeText } from '@kubewire/kube-model/manifest'
-import { WatchError } from '../../api/watch-error.ts'
+import { permanentError, WatchError } from '../../api/watch-error.ts'
 import { errorCode } from '../transport/connection.ts'
 import {
   type ClusterEntry,
@@ -109,7 +109,7 @@ export function normalizeServerUrl(server: string): string {
 
 /** Creates the `INF_CONNECT` error for an unusable kubeconfig. */
 export function kubeconfigError(message: string): WatchError {
-  return new WatchError({ code: 'INF_CONNECT', step: 'connect', message: `kubeconfig: ${message}` })
+  return permanentError({ code: 'INF_CONNECT', step: 'connect', message: `kubeconfig: ${message}` })
 }
 
 function missingContextMessage(contextName: string): string {

@@ -3,6 +3,16 @@
 
 import type { KubeConfig } from '@kubernetes/client-node'
 
+/** Returns the token file of a user of client-node, which its `loadFromCluster` sets as an auth provider. */
+export function providerTokenFile(user: unknown): string | undefined {
+  const path = ['authProvider', 'config', 'tokenFile'].reduce(fieldOf, user)
+  return typeof path === 'string' && path !== '' ? path : undefined
+}
+
+function fieldOf(value: unknown, name: string): unknown {
+  return typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined
+}
+
 /** Returns a function that obtains the provider's bearer token. client-node refreshes the token when it expires. */
 export function createProviderTokenReader(server: string, authProvider: unknown): () => Promise<string | undefined> {
   let config: Promise<KubeConfig> | undefined

@@ -4,15 +4,16 @@
 
 import { setMaxListeners } from 'node:events'
 import { type OutgoingHttpHeaders, validateHeaderValue } from 'node:http'
-import { errorOfStatus, WatchError, type WatchStep } from '../../api/watch-error.ts'
+import { errorOfStatus, type WatchStep } from '../../api/watch-error.ts'
 import { type Clock, systemClock } from '../../clock.ts'
 import { runCancellable } from '../transport/cancellable.ts'
-import { errorCode, type WireResponse } from '../transport/connection.ts'
+import type { WireResponse } from '../transport/connection.ts'
 import { createTransport, type TransportOptions } from '../transport/transport.ts'
 import type { ClientOptions } from './client-options.ts'
 import type { ApiServerAuth, Credentials } from './login.ts'
 import { readBody, readStatus, readWarnings } from './read-response.ts'
 import { resolveRedirect } from './redirect.ts'
+import { requestLabel, toTransportError } from './request-errors.ts'
 
 /** A request to the API server. */
 export interface ApiHttpRequest {
@@ -77,7 +78,10 @@ export function createHttpClient(auth: ApiServerAuth, options: HttpClientOptions
     let server = new URL(auth.server)
     let path = server.pathname.replace(/\/$/, '') + request.pathAndQuery
     // `!` to `~` is printable ASCII without the space.
-    if (/[^!-~]/.test(path)) throw new Error('the path has characters that are not escaped')
+    if (/[^!-~]/.test(path))
+      throw Object.assign(new Error('the path has characters that are not escaped'), {
+        code: 'ERR_UNESCAPED_CHARACTERS',
+      })
     for (let redirects = 0; ; redirects++) {
       const response = await transport.send(server, credentials.tls, {
         method,
@@ -179,20 +183,4 @@ function withoutRepeats(report: (text: string) => void): (text: string) => void 
     reportedTexts.add(text)
     report(text)
   }
-}
-
-/**
- * Converts an exception to a `WatchError`, unless it already is one. The code is `INF_TLS` for Node's TLS and
- * certificate errors, and otherwise `INF_CONNECT`.
- */
-function toTransportError(thrown: unknown, request: ApiHttpRequest): WatchError {
-  if (thrown instanceof WatchError) return thrown
-  const code = errorCode(thrown)
-  const isTls = /^(?:ERR_TLS|ERR_SSL|ERR_OSSL|CERT_|UNABLE_TO_|DEPTH_ZERO|SELF_SIGNED|EPROTO)/.test(code)
-  const message = `${requestLabel(request)}: ${thrown instanceof Error ? thrown.message : String(thrown)}`
-  return new WatchError({ code: isTls ? 'INF_TLS' : 'INF_CONNECT', step: request.step, message, cause: thrown })
-}
-
-function requestLabel({ method, pathAndQuery }: ApiHttpRequest): string {
-  return `${method} ${pathAndQuery.split('?', 1)[0]}`
 }

@@ -5,7 +5,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { type Resource, whyUnsafeToDelete } from '../../api/resource.ts'
 import type { Cluster, ClusterRequest, ResourceSource, Scope } from '../../api/source.ts'
 import { isUnthrottled } from '../../api/unthrottled.ts'
-import { WatchError } from '../../api/watch-error.ts'
+import { afterAbort, copyError, permanentError, WatchError } from '../../api/watch-error.ts'
 import { systemClock } from '../../clock.ts'
 import { onAbort } from '../../on-abort.ts'
 import { createHttpClient, type HttpClient, type HttpClientOptions } from './http-client.ts'
@@ -53,12 +53,15 @@ async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Prom
   const { timeoutMs = requestTimeoutMs } = request
   const reason = /^delete$/i.test(method) ? whyUnsafeToDelete(path) : undefined
   if (reason !== undefined)
-    throw new WatchError({ code: 'INF_REQUEST', step: 'request', message: `DELETE ${path}: ${reason}` })
+    throw permanentError({ code: 'INF_REQUEST', step: 'request', message: `DELETE ${path}: ${reason}` })
   const cancellation = new AbortController()
-  const abort = (): void => cancellation.abort()
+  const abort = (): void => cancellation.abort(signal?.reason)
   if (signal?.aborted) abort()
   const stopListening = onAbort(signal, abort)
-  const timer = setTimeout(abort, timeoutMs)
+  const timer = setTimeout(
+    () => cancellation.abort(new DOMException('the request timed out', 'TimeoutError')),
+    timeoutMs,
+  )
   try {
     const response = await client.send({
       step: 'request',
@@ -75,11 +78,21 @@ async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Prom
   } catch (thrown) {
     if (thrown instanceof SyntaxError) {
       const message = `${method} ${path}: the response is not valid JSON`
-      throw new WatchError({ code: 'INF_REQUEST', step: 'request', message, cause: thrown })
+      const error = new WatchError({ code: 'INF_REQUEST', step: 'request', message, cause: thrown })
+      // An abort can end the body early.
+      throw afterAbort(error, cancellation.signal)
     }
-    throw thrown
+    throw withPatchTypeAdvice(thrown, request)
   } finally {
     clearTimeout(timer)
     stopListening()
   }
+}
+
+/** The API server rejects a PATCH of the default type with 415, and does not know the name of the option. */
+function withPatchTypeAdvice(thrown: unknown, { method, contentType }: ClusterRequest): unknown {
+  const lacksPatchType = /^patch$/i.test(method) && contentType === undefined
+  if (!lacksPatchType || !(thrown instanceof WatchError) || thrown.status?.code !== 415) return thrown
+  const advice = "set the option contentType, for example to 'application/merge-patch+json'"
+  return copyError(thrown, { message: `${thrown.message}; ${advice}` })
 }

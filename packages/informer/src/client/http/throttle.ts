@@ -1,7 +1,7 @@
 // Wrappers that add client-side rate limiting and retries to an `HttpClient`. Source: client-go rest/request.go
 // (tryThrottle) and rest/with_retry.go.
 
-import { WatchError } from '../../api/watch-error.ts'
+import { afterAbort, WatchError } from '../../api/watch-error.ts'
 import type { Clock } from '../../clock.ts'
 import { rateLimiters } from '../../workqueue/rate-limiters.ts'
 import { errorCode } from '../transport/connection.ts'
@@ -41,10 +41,11 @@ export function withRetries(client: HttpClient): HttpClient {
         try {
           return await client.send(request)
         } catch (error) {
-          const delayMs = error instanceof WatchError ? retryDelayMs(request, error, retries) : undefined
+          if (!(error instanceof WatchError)) throw error
+          const delayMs = retryDelayMs(request, error, retries)
           if (delayMs === undefined) throw error
           // If the delay is aborted, report the request's error, which is more informative than the abort.
-          await client.delay(request, delayMs).catch(() => Promise.reject(error))
+          await client.delay(request, delayMs).catch(() => Promise.reject(afterAbort(error, request.signal)))
         }
       }
     },
