@@ -23,7 +23,7 @@ jobs:
 
   upstream:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
@@ -32,13 +32,16 @@ jobs:
         with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/originals.mjs
       - run: sudo env "PATH=$PATH" node tools/setup/system-packages.mjs iptables nftables iproute2 conntrack nfacct
-      # Fails if kube-proxy gets its first rules from a slow or distant API server much sooner than kube-proxy-ts.
+      # Fails if kube-proxy gets its first rules from a slow or distant API server much sooner than kube-proxy-ts, or
+      # if a leader loses its term although the API server recovers in time.
       - run: sudo env "PATH=$PATH" npm run patience
       # The libraries against kube-apiserver, which this job has built.
       - run: sudo env "PATH=$PATH" KUBEWIRE_SEED="$RANDOM$RANDOM" KUBEWIRE_FUZZ_SECONDS=150 npx vitest run --project kernel as-a-cluster
       # Fail if random input gives another result than with CoreDNS or kube-proxy.
       - if: ${{ !cancelled() }}
         run: sudo env "PATH=$PATH" npm run differential -- dns --minutes 5
+      - if: ${{ !cancelled() }}
+        run: npm run differential -- upstreams --minutes 5
       - if: ${{ !cancelled() }}
         run: sudo env "PATH=$PATH" npm run differential -- proxy --minutes 5
 

@@ -1,5 +1,5 @@
 // `pnpm differential AREA --minutes N [--seed N] [--family NAME]`: random input for ours and the original, compared.
-// Exit status 1 when there was a difference.
+// The areas are `dns`, `upstreams` and `proxy`. Exit status 1 when there was a difference.
 
 import { parseArgs } from 'node:util'
 import type { DifferentialOptions } from './dns.ts'
@@ -21,6 +21,7 @@ const options: DifferentialOptions = {
 }
 const runners: { readonly [area: string]: () => Promise<(options: DifferentialOptions) => Promise<number>> } = {
   dns: async () => (await import('./dns.ts')).runDifferential,
+  upstreams: async () => (await import('./upstreams/run.ts')).runDifferential,
   proxy: async () => (await import('./proxy.ts')).runDifferential,
 }
 const runner = runners[area]

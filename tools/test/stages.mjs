@@ -8,6 +8,7 @@ const timed = [
   'test/soak/',
   'test/dns/bounds.kernel.ts',
   'test/dns/connections.kernel.ts',
+  'test/dns/failing-upstreams.kernel.ts',
   'test/dns/udp-backends.kernel.ts',
   'test/ingress/boundary.kernel.ts',
   'test/ingress/reload.kernel.ts',

@@ -8,9 +8,11 @@ import { decodeMessage, rrType } from '@kubewire/dns-core'
 export interface AskTarget {
   readonly address: string
   readonly port: number
+  /** How long to wait for the reply. */
+  readonly waitMs?: number
 }
 
-const waitMs = 3000
+const defaultWaitMs = 3000
 
 /** The reply of a datagram, or nothing. */
 export function askOverUdp(bytes: Uint8Array, target: AskTarget, source?: string): Promise<Uint8Array[]> {
@@ -21,7 +23,7 @@ export function askOverUdp(bytes: Uint8Array, target: AskTarget, source?: string
       socket.close()
       resolve(messages)
     }
-    const timer = setTimeout(() => end([]), waitMs)
+    const timer = setTimeout(() => end([]), target.waitMs ?? defaultWaitMs)
     socket.on('error', reject)
     socket.on('message', (message) => {
       if (message[0] === bytes[0] && message[1] === bytes[1]) end([message])
@@ -52,7 +54,7 @@ export function askOverTcp(
       socket.destroy()
       resolve(messages)
     }
-    const timer = setTimeout(end, waitMs)
+    const timer = setTimeout(end, target.waitMs ?? defaultWaitMs)
     socket.on('error', reject)
     socket.on('close', end)
     socket.on('connect', () => {
