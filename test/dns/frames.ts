@@ -28,3 +28,16 @@ export function readIds(socket: Socket, count: number): Promise<number[]> {
     socket.on('data', look)
   })
 }
+
+/** Calls back with each message that arrives on a connection, without its length. */
+export function onFrames(socket: Socket, onMessage: (message: Buffer) => void): void {
+  let input = Buffer.alloc(0)
+  socket.on('data', (chunk: Buffer) => {
+    input = Buffer.concat([input, chunk])
+    while (input.length >= 2 && input.length >= 2 + input.readUInt16BE(0)) {
+      const message = input.subarray(2, 2 + input.readUInt16BE(0))
+      input = input.subarray(2 + message.length)
+      onMessage(message)
+    }
+  })
+}

@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import { freePorts } from './daemon-world.ts'
-import { frame } from './frames.ts'
+import { frame, onFrames } from './frames.ts'
 
 /** Decides what is sent for a query. `socket` is present over TCP. */
 export type UpstreamScript = (
@@ -33,16 +33,10 @@ export async function startMockUpstream(
   })
   udp.on('message', (query, from) => script(query, (reply) => isOpen && udp.send(reply, from.port, from.address), from))
   const tcp = createServer((socket) => {
-    let input = Buffer.alloc(0)
     socket.on('error', () => socket.destroy())
-    socket.on('data', (chunk: Buffer) => {
-      input = Buffer.concat([input, chunk])
-      while (input.length >= 2 && input.length >= 2 + input.readUInt16BE(0)) {
-        const query = input.subarray(2, 2 + input.readUInt16BE(0))
-        input = input.subarray(2 + query.length)
-        script(query, (reply) => socket.write(frame(reply)), { port: socket.remotePort ?? 0, socket })
-      }
-    })
+    onFrames(socket, (query) =>
+      script(query, (reply) => socket.write(frame(reply)), { port: socket.remotePort ?? 0, socket }),
+    )
   })
   udp.bind(port, '127.0.0.1')
   await once(tcp.listen(port, '127.0.0.1'), 'listening')

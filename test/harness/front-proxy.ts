@@ -1,14 +1,15 @@
 // A reverse proxy that gives an HTTP/1.1 server TLS and HTTP/2. When the server cuts a connection, so does the proxy.
 
-import http, { type IncomingHttpHeaders } from 'node:http'
-import { createSecureServer } from 'node:http2'
+import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
+import { createSecureServer, type Http2ServerRequest } from 'node:http2'
 import https from 'node:https'
-import type { Readable, Writable } from 'node:stream'
+import type { Writable } from 'node:stream'
 import { keyPair } from './cluster-pki.ts'
 import { type Listening, listen } from './listen.ts'
 
-type Request = Readable & { method?: string | undefined; url?: string | undefined; headers: IncomingHttpHeaders }
-type Response = Writable & { writeHead(status: number, headers: IncomingHttpHeaders): unknown }
+/** A request or response of HTTP/1.1 or HTTP/2. */
+export type Request = IncomingMessage | Http2ServerRequest
+export type Response = Writable & { writeHead(status: number, headers: IncomingHttpHeaders): unknown }
 
 /** Speaks nothing but HTTP/2, with a certificate from the intermediate CA. */
 export async function startFrontProxy(upstream: string): Promise<Listening> {

@@ -2,14 +2,15 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2'
+import { createSecureServer } from 'node:http2'
 import { createServer as createHttpsServer } from 'node:https'
 import { createServer, type Server, type Socket } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
-import { frame } from '../../dns/frames.ts'
+import { frame, onFrames } from '../../dns/frames.ts'
 import { questionEnd, wireRecord } from '../../dns/mock-upstream.ts'
 import type { Certificate } from '../../dns/other-servers.ts'
+import type { Request, Response } from '../../harness/front-proxy.ts'
 import { type Behaviour, behaviours, type Reaction, respond } from './behaviours.ts'
 
 export const upstreamAddress = '127.0.53.1'
@@ -133,7 +134,8 @@ async function listenUdp(port: number, receive: Receive): Promise<() => void> {
 }
 
 function createStreamServer({ transport, certificate, port }: UpstreamOptions, receive: Receive): Server {
-  const onRequest = (request, response): void => void serveRequest(request, response, port, receive).catch(() => {})
+  const onRequest = (request: Request, response: Response): void =>
+    void serveRequest(request, response, port, receive).catch(() => response.destroy())
   if (transport === 'http2') return createSecureServer(certificate, onRequest)
   if (transport === 'http1') return createHttpsServer(certificate, onRequest)
   if (transport === 'dns') return createServer((socket) => serveConnection(socket, 'tcp', receive))
@@ -145,34 +147,23 @@ function describeTls({ servername }: TLSSocket): string {
 }
 
 function serveConnection(socket: Socket, via: string, receive: Receive): void {
-  let input = Buffer.alloc(0)
   socket.on('error', () => socket.destroy())
-  socket.on('data', (chunk: Buffer) => {
-    input = Buffer.concat([input, chunk])
-    while (input.length >= 2 && input.length >= 2 + input.readUInt16BE(0)) {
-      const query = input.subarray(2, 2 + input.readUInt16BE(0))
-      input = input.subarray(2 + query.length)
-      receive(query, via, ({ reply, hangsUp }) => {
-        if (hangsUp) socket.end()
-        else if (reply !== undefined) socket.write(frame(reply))
-      })
-    }
-  })
+  onFrames(socket, (query) =>
+    receive(query, via, ({ reply, hangsUp }) => {
+      if (hangsUp) socket.end()
+      else if (reply !== undefined) socket.write(frame(reply))
+    }),
+  )
 }
 
-async function serveRequest(
-  request: Http2ServerRequest,
-  response: Http2ServerResponse,
-  port: number,
-  receive: Receive,
-): Promise<void> {
+async function serveRequest(request: Request, response: Response, port: number, receive: Receive): Promise<void> {
   const { method, headers, httpVersion } = request
-  const { pathname, searchParams } = new URL(request.url, 'https://upstream')
+  const { pathname, searchParams } = new URL(request.url ?? '', 'https://upstream')
   const tls = describeTls(request.socket as TLSSocket)
   const body = await buffer(request)
   const query = method === 'GET' ? Buffer.from(searchParams.get('dns') ?? '', 'base64url') : body
   const described = {
-    host: (headers[':authority'] ?? headers.host)?.replace(`:${port}`, ':PORT'),
+    host: String(headers[':authority'] ?? headers.host).replace(`:${port}`, ':PORT'),
     accept: headers.accept,
     type: headers['content-type'],
     hasUserAgent: 'user-agent' in headers,
@@ -182,7 +173,8 @@ async function serveRequest(
   const via = `${tls} HTTP/${httpVersion} ${pathname} ${JSON.stringify(described)}`
   receive(query, via, ({ reply, hangsUp, httpStatus = 200 }) => {
     if (hangsUp) request.socket.destroy()
-    else if (reply !== undefined)
-      response.writeHead(httpStatus, { 'content-type': 'application/dns-message' }).end(reply)
+    if (reply === undefined) return
+    response.writeHead(httpStatus, { 'content-type': 'application/dns-message' })
+    response.end(reply)
   })
 }

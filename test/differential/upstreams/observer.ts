@@ -10,7 +10,7 @@ import { createFailingUpstream, type FailingUpstream, type Received } from './fa
 import type { Schedule } from './schedule.ts'
 
 /** Where a server block and its upstreams listen. */
-export interface BlockPorts {
+interface BlockPorts {
   readonly port: number
   readonly upstreamPorts: readonly number[]
 }

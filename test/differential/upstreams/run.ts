@@ -13,7 +13,7 @@ import { type RunningProgram, startProgram } from '../../harness/process.ts'
 import type { DifferentialOptions } from '../dns.ts'
 import { compareSchedule } from './compare.ts'
 import { upstreamAddress } from './failing-upstream.ts'
-import { type BlockPorts, Observer } from './observer.ts'
+import { Observer } from './observer.ts'
 import { printBlock, type Schedule, scheduleOf } from './schedule.ts'
 
 const schedulesPerBatch = 30
@@ -43,13 +43,14 @@ export async function compareSchedules(schedules: readonly Schedule[]): Promise<
   const takePort = (): number => ports.pop() as number
   const cleanUps: (() => Promise<unknown>)[] = []
   const start = async (launch: Launch): Promise<Observer[]> => {
-    const blocks: BlockPorts[] = schedules.map(({ upstreamCount }) => ({
+    const blocks = schedules.map((schedule) => ({
+      schedule,
       port: takePort(),
-      upstreamPorts: Array.from({ length: upstreamCount }, takePort),
+      upstreamPorts: Array.from({ length: schedule.upstreamCount }, takePort),
     }))
     const metricsPort = takePort()
     const corefile = join(directory, `Corefile.${metricsPort}`)
-    const text = blocks.map(({ port, upstreamPorts }, at) => printBlock(schedules[at], port, upstreamPorts, caFile))
+    const text = blocks.map(({ schedule, port, upstreamPorts }) => printBlock(schedule, port, upstreamPorts, caFile))
     const metricsBlock = `metrics.invalid:${blocks[0]?.port} {\n bind 127.0.0.1\n prometheus 127.0.0.1:${metricsPort}\n}\n`
     writeFileSync(corefile, [...text, metricsBlock].join(''))
     const program = await launch(['-conf', corefile])
@@ -57,7 +58,7 @@ export async function compareSchedules(schedules: readonly Schedule[]): Promise<
     await program.waitUntil(() => program.output().includes('CoreDNS-'), 60_000)
     const failures = followFailedChecks(program, metricsPort)
     const observers = blocks.map(
-      (block, at) => new Observer(schedules[at], block, certificate, (port) => failures.get(port) ?? 0),
+      (block) => new Observer(block.schedule, block, certificate, (port) => failures.get(port) ?? 0),
     )
     cleanUps.push(...observers.map((observer) => () => observer.behave([])))
     return observers
@@ -68,7 +69,9 @@ export async function compareSchedules(schedules: readonly Schedule[]): Promise<
     const reports = schedules.map(async (schedule, at) => {
       // Spreads the bursts of queries and handshakes.
       await sleep(200 * at)
-      const lines = await compareSchedule(schedule, [theirs[at], ours[at]]).catch((error) => [String(error)])
+      const lines = await compareSchedule(schedule, [theirs[at], ours[at]] as [Observer, Observer]).catch((error) => [
+        String(error),
+      ])
       return lines.length === 0 ? [] : [printReport(schedule, lines)]
     })
     return (await Promise.all(reports)).flat()

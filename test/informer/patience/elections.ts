@@ -82,7 +82,7 @@ async function observeTerm(
 ): Promise<Result> {
   const [front, direct] = [await startElectionFront(api, version), await startElectionFront(api, version)]
   const lease = `lease-${crypto.randomUUID()}`
-  const [leader, rival]: Term[] = [{}, {}]
+  const [leader, rival]: [Term, Term] = [{}, {}]
   const stopLeader = await startLeader(trustingKubeconfig(front.url, 'admin'), lease, 'leader', leader)
   await pollUntil(() => leader.beganMs !== undefined, true)
   const stopRival = await startRival(trustingKubeconfig(direct.url, 'admin'), lease, 'rival', rival)
