@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { withApiDefaults } from './api-defaults.ts'
 
 test.each([
@@ -42,6 +42,17 @@ test.each([
   ],
 ])('%s', (_name, given, expected) => {
   expect(withApiDefaults(given)).toMatchObject(expected)
+})
+
+test('stringData is encoded as UTF-8 without Buffer, as in a browser', () => {
+  vi.stubGlobal('Buffer', undefined)
+  try {
+    expect(withApiDefaults({ kind: 'Secret', stringData: { a: 'é€😀', b: '' } })).toMatchObject({
+      data: { a: 'w6nigqzwn5iA', b: '' },
+    })
+  } finally {
+    vi.unstubAllGlobals()
+  }
 })
 
 test('a headless Service has no families, other kinds stay as they are', () => {

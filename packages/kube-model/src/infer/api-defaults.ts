@@ -84,9 +84,11 @@ function withSliceDefaults(slice: EndpointSlice): EndpointSlice {
 function withSecretDefaults(secret: Secret): Secret {
   const { stringData, ...rest } = secret as Secret & { readonly stringData?: { readonly [key: string]: string } }
   if (stringData == null) return secret
-  const encoded = Object.entries(stringData).map(([key, text]) => [
-    key,
-    Buffer.from(String(text ?? '')).toString('base64'),
-  ])
+  const encoded = Object.entries(stringData).map(([key, text]) => [key, encodeBase64(String(text ?? ''))])
   return { ...rest, data: { ...secret.data, ...(Object.fromEntries(encoded) as { [key: string]: string }) } }
+}
+
+/** Encodes text as UTF-8 first, because `btoa` takes one character for each byte. */
+function encodeBase64(text: string): string {
+  return btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''))
 }
