@@ -1,33 +1,34 @@
 // Whether ingress-ts levels off under churn with ever-new names.
 
+import { bundleDaemon } from '../harness/daemon.ts'
 import { openLab } from '../ingress/lab/open-lab.ts'
+import { growthOf, levelsOff, sixthsOf } from './levels-off.ts'
 
+/** Heaps are measured after a garbage collection. Resident memory also has garbage, so it shows only large leaks. */
 const measures = {
-  luaHeapMiB: "a worker's Lua heap (MiB)",
-  series: 'metric series',
-  residentMiB: "the controller's resident memory (MiB)",
+  luaHeapMiB: { title: "a worker's Lua heap (MiB)", limit: 0.05 },
+  series: { title: 'metric series', limit: 0.05 },
+  heapMiB: { title: "the controller's heap and buffers (MiB)", limit: 0.05 },
+  residentMiB: { title: "the controller's resident memory (MiB)", limit: 0.2 },
 }
 
-/** The figures as Markdown, and whether the two halves of the last third of the run are within 5% of each other. */
+/** The figures as Markdown, and whether none of them shows a leak. */
 export async function runGrowth(minutes: number): Promise<{ readonly text: string; readonly isLevel: boolean }> {
-  const lab = await openLab('growth')
+  const lab = await openLab('growth', [], { NODE_OPTIONS: `--import=${await bundleDaemon('test/soak/heap-probe.ts')}` })
   const samples: Record<string, number>[] = await lab.run('growth', { seconds: minutes * 60 }).finally(lab.close)
-  const rows = Object.entries(measures).map(([field, title]) => {
-    const sixths = [0, 1, 2, 3, 4, 5].map(
-      (at) => samples.slice(at * 10, at * 10 + 10).reduce((sum, one) => sum + (one[field] ?? 0), 0) / 10,
-    )
-    const change = (sixths[5] ?? 0) / (sixths[4] ?? 0) - 1
-    return {
-      change,
-      line: `| ${title} | ${sixths.map((value) => value.toFixed(value < 10 ? 2 : 0)).join(' | ')} | ${(100 * change).toFixed(1)}% |`,
-    }
+  const rows = Object.entries(measures).map(([field, { title, limit }]) => {
+    const sixths = sixthsOf(samples.map((one) => one[field] ?? Number.NaN))
+    const isLevel = levelsOff(sixths, limit)
+    const figures = sixths.map((value) => value.toFixed(value < 100 ? 2 : 0))
+    const cells = [title, ...figures, `${(100 * growthOf(sixths)).toFixed(1)}%`, isLevel ? 'level' : 'grows']
+    return { isLevel, line: `| ${cells.join(' | ')} |` }
   })
   const lines = [
-    `ingress-ts, ${minutes} minutes, ${samples.at(-1)?.['names']} new Services and hosts. Means of each sixth of the run:`,
+    `ingress-ts, ${minutes} minutes, ${samples.at(-1)?.['names']} new Services and hosts. Medians of each sixth of the run:`,
     '',
-    '| | 1 | 2 | 3 | 4 | 5 | 6 | change from 5 to 6 |',
-    '| --- | --- | --- | --- | --- | --- | --- | --- |',
+    '| | 1 | 2 | 3 | 4 | 5 | 6 | change from 3 to 6 | |',
+    '| --- | --- | --- | --- | --- | --- | --- | --- | --- |',
     ...rows.map(({ line }) => line),
   ]
-  return { text: `${lines.join('\n')}\n`, isLevel: rows.every(({ change }) => change <= 0.05) }
+  return { text: `${lines.join('\n')}\n`, isLevel: rows.every(({ isLevel }) => isLevel) }
 }

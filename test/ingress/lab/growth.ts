@@ -1,13 +1,13 @@
 // Churn with ever-new names: Services, hosts, paths, Ingresses and routes come and go, and each gets a request.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { get, type Lab, until } from './lab.ts'
+import { ask, get, type Lab, until } from './lab.ts'
 import { addresses, ingress, route, service } from './objects.ts'
 
 const alive = 20
 const samplesPerRun = 60
 
-/** One sample for each sixtieth of the run. */
+/** One sample for each sixtieth of the run. The controller must have loaded test/soak/heap-probe.ts. */
 export async function growth(lab: Lab, { seconds }) {
   const samples = []
   const generations = []
@@ -31,8 +31,9 @@ export async function growth(lab: Lab, { seconds }) {
     for (const event of lab.api.list('Event')) lab.remove({ ...event, kind: 'Event' })
     samples.push({
       names: count + 1,
-      luaHeapMiB: Number(await lab.control('/lua-heap')) / 2 ** 20,
+      luaHeapMiB: Number(await lab.control('/lua-heap?traces=flush')) / 2 ** 20,
       series: (await lab.health('/metrics')).split('\n').filter((line) => /^\w/.test(line)).length,
+      heapMiB: Number((await ask({ socketPath: `\0heap-probe-${lab.controller.pid}` })).slice(4)) / 2 ** 20,
       residentMiB: lab.memory(),
     })
   }

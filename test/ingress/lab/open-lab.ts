@@ -4,13 +4,14 @@ import { bundleDaemon, startDaemon } from '../../harness/daemon.ts'
 import { createNetns } from '../../harness/netns.ts'
 import { addresses } from './addresses.ts'
 
-export async function openLab(label: string, flags: readonly string[] = []) {
+/** The controller inherits `env`. */
+export async function openLab(label: string, flags: readonly string[] = [], env: Record<string, string> = {}) {
   const netns = await createNetns(label, {
     'resolv.conf': 'nameserver 127.0.0.1\nsearch ingress.svc.cluster.local svc.cluster.local\noptions ndots:5\n',
   })
   await netns.addAddresses(Object.values(addresses))
   const args = [await bundleDaemon('ingress-ts'), ...flags]
-  const child = await startDaemon({ daemon: 'test/ingress/lab/lab-child.ts', netns, args })
+  const child = await startDaemon({ daemon: 'test/ingress/lab/lab-child.ts', netns, args, env })
   let onAnswer = (_line: string) => {}
   child.onLine((line) => line.startsWith('{') && onAnswer(line))
   return {

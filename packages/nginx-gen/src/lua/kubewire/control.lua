@@ -173,6 +173,10 @@ function _M.handle()
   end
   if uri == "/lua-heap" then
     -- The bytes of Lua memory that this worker uses after a full garbage collection.
+    if ngx.var.arg_traces == "flush" then
+      -- LuaJIT's traces count too, and grow for hours. Flushing them slows the worker, so only the leak test asks for it.
+      require("jit").flush()
+    end
     collectgarbage()
     return respond(200, tostring(math.floor(collectgarbage("count") * 1024)))
   end

@@ -1,0 +1,18 @@
+// Preloaded into a process under test. It answers HTTP requests on the abstract socket `heap-probe-PID` with the bytes
+// that the process uses after a full garbage collection.
+
+import { createServer } from 'node:http'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+setFlagsFromString('--expose-gc')
+const collectGarbage: () => void = runInNewContext('gc')
+
+const server = createServer((_request, response) => {
+  // Buffers are freed in the background, and the second collection waits for that.
+  collectGarbage()
+  collectGarbage()
+  const { heapUsed, external } = process.memoryUsage()
+  response.end(String(heapUsed + external))
+})
+server.listen(`\0heap-probe-${process.pid}`).unref()
