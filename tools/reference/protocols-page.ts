@@ -9,15 +9,15 @@ const protocols = ['HTTP, HTTPS', 'GRPC, GRPCS', 'FCGI']
 /** The text of `docs/reference/ingress-protocols.md`. */
 export function printProtocolsPage(): string {
   const intro =
-    'How annotations and their ConfigMap defaults apply to each `backend-protocol`. A route to an HTTP/2 backend counts as gRPC.\n' +
+    'How annotations and ConfigMap keys apply to each `backend-protocol`. A route to an HTTP/2 backend counts as gRPC.\n' +
     '[Snippets and FastCGI parameters](ingress-proxying.md#grpc-and-fastcgi) can change a cell.'
   const settings = settingRows.map((row) => [
-    row.annotations.map((name) => `\`${name}\``).join(', '),
+    [...row.annotations, ...(row.settings ?? [])].map((name) => `\`${name}\``).join(', '),
     ...modules.map((module) => printSetting(row[module])),
   ])
   const headers = headerRows.map((row) => [row.title, ...modules.map((module) => printHeader(row[module]))])
   return page('Backend protocols', intro, [
-    ...['## Settings', '', ...table(['annotation', ...protocols], settings)],
+    ...['## Settings', '', ...table(['annotation or ConfigMap key', ...protocols], settings)],
     ...['## Request headers', '', ...table(['headers', ...protocols], headers)],
   ])
 }

@@ -48,7 +48,12 @@ export interface SettingCell {
 }
 
 export interface SettingRow extends Readonly<Record<UpstreamModule, SettingCell>> {
+  /** An annotation's ConfigMap default has the same name. A final `*` stands for the rest of a name. */
   readonly annotations: readonly string[]
+  /** The ConfigMap keys that have no annotation, or that only modify one of `annotations`. */
+  readonly settings?: readonly string[]
+  /** The `proxy_*` directives that are rendered elsewhere, and not by the `template` for HTTP. */
+  readonly directives?: readonly string[]
 }
 
 const nginxDefaults = { timeoutSeconds: 60, bufferKb: 4, buffers: 8, tempFileSize: '1024m', retries: 'error timeout' }
@@ -157,6 +162,7 @@ export const settingRows: readonly SettingRow[] = [
   },
   {
     annotations: ['proxy-next-upstream'],
+    settings: ['retry-non-idempotent'],
     proxy: {
       template: ({ nextUpstream }) => directive('proxy_next_upstream', ...nextUpstream.split(' ').map(literal)),
     },
@@ -180,16 +186,50 @@ export const settingRows: readonly SettingRow[] = [
   },
   {
     annotations: ['proxy-redirect-from', 'proxy-redirect-to'],
+    directives: ['proxy_redirect'],
     proxy: byItsFamily,
     grpc: unsupported,
     fastcgi: unsupported,
   },
-  { annotations: ['proxy-ssl-*'], proxy: byItsFamily, grpc: byItsFamily, fastcgi: unsupported },
+  {
+    annotations: ['proxy-ssl-*'],
+    settings: ['proxy-ssl-location-only'],
+    directives: ['proxy_ssl_*'],
+    proxy: byItsFamily,
+    grpc: byItsFamily,
+    fastcgi: unsupported,
+  },
   {
     annotations: ['custom-http-errors'],
+    settings: ['disable-proxy-intercept-errors'],
+    directives: ['proxy_intercept_errors'],
     proxy: byItsFamily,
     grpc: { note: "only to nginx's own errors, because a page would replace the backend's gRPC status" },
     fastcgi: { note: "only to nginx's own errors, so that an application keeps its error pages" },
+  },
+  {
+    annotations: [],
+    settings: ['hide-headers'],
+    directives: ['proxy_hide_header'],
+    proxy: byItsFamily,
+    grpc: { exception: 'as in ingress-nginx; put `grpc_hide_header` in `http-snippet`' },
+    fastcgi: { exception: 'as in ingress-nginx; put `fastcgi_hide_header` in `http-snippet`' },
+  },
+  {
+    annotations: [],
+    settings: ['allow-backend-server-header'],
+    directives: ['proxy_pass_header'],
+    proxy: byItsFamily,
+    grpc: { exception: 'as in ingress-nginx; put `grpc_pass_header Server` in `http-snippet`' },
+    fastcgi: { exception: "nginx does not hide a script's `Server` header" },
+  },
+  {
+    annotations: [],
+    settings: ['proxy-headers-hash-max-size', 'proxy-headers-hash-bucket-size'],
+    directives: ['proxy_headers_hash_*'],
+    proxy: byItsFamily,
+    grpc: unsupported,
+    fastcgi: unsupported,
   },
 ]
 
