@@ -66,7 +66,10 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
     ...(server.proxyTls === undefined || isDenied ? [] : renderServerProxyTls(server.proxyTls, render.filePath)),
     ...(server.snippet === undefined ? [] : [renderUserSnippet(server.snippet)]),
     // What the locations need at server level, such as error page locations. Several may need the same node.
-    ...uniqueNodes([...locations.flatMap((rendered) => rendered.server), ...renderGlobalErrorLocations(render)]),
+    ...uniqueNodes([
+      ...locations.flatMap((rendered) => rendered.server),
+      ...renderGlobalErrorLocations(server, render),
+    ]),
     ...locations.map((rendered, at) =>
       withoutInheritedChecks(rendered.location, server.locations[at] as Location, server, model.settings),
     ),
@@ -149,9 +152,11 @@ function renderBlockedClients({ model }: RenderModel): ConfigNode[] {
   ]
 }
 
-function renderGlobalErrorLocations({ model }: RenderModel): ConfigNode[] {
+function renderGlobalErrorLocations(server: Server, { model }: RenderModel): ConfigNode[] {
   const codes = model.settings['custom-http-errors']
-  return codes.map((code) => renderErrorLocation(defaultBackendName, code, model))
+  return codes.map((code) =>
+    renderErrorLocation(defaultBackendName, code, { settings: model.settings, options: model.options, server }),
+  )
 }
 
 /**

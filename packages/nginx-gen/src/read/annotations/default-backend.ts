@@ -9,11 +9,13 @@ import { defineAnnotation, featureOf, type RenderContext } from '../model/annota
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { at, inHttp, inServer, markPerRoute, type PlacedOutput, requestHeader } from '../model/placed-output.ts'
-import { directivesOfSnippets } from './as-data.ts'
+import { directivesOfSnippets, handWrittenDirectives } from './as-data.ts'
 import { cors } from './cors.ts'
 import { renderErrorPageCors } from './cors-render.ts'
 import { customHeaders } from './custom-headers.ts'
-import { errorLocationName, renderErrorLocation } from './error-pages.ts'
+import { type ErrorPageVariant, errorLocationName, errorLocationSuffix, renderErrorLocation } from './error-pages.ts'
+import { externalAuth } from './external-auth.ts'
+import { appliesToLocation, type ExternalAuth } from './external-auth-render.ts'
 
 /** The name prefix of backends that substitute for a backend without endpoints. */
 export const substituteBackendPrefix = 'custom-default-backend-'
@@ -140,27 +142,58 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
       // Translation has already replaced a backend without endpoints by its substitute.
       placed.push(...substituteHeaders.map(([name, text]) => requestHeader(name, word(text))))
     }
-    const codes = value.codes ?? []
-    if (codes.length === 0) return placed
-    // A script can read an error page only if that has the CORS headers too (ingress-nginx issue 9009).
-    const policy = overridesCors(context) ? undefined : featureOf(location.features, cors)
-    const { location: corsNodes = [], http = [] } = policy === undefined ? {} : renderErrorPageCors(policy, context)
-    placed.push(
-      at(
-        'errors',
-        ...(value.keepsUpstreamErrors ? [] : [directive('proxy_intercept_errors', 'on')]),
-        ...codes.map((code) => directive('error_page', code, '=', errorLocationName(backend, code, corsNodes))),
-      ),
-      // CORS changes the name of an error location. Any snippet of the host may refer to the one without it.
-      ...codes.map((code) => inServer(renderErrorLocation(backend, code, context))),
-    )
-    if (corsNodes.length > 0)
-      placed.push(
-        inHttp(...http),
-        ...codes.map((code) => inServer(renderErrorLocation(backend, code, context, corsNodes))),
-      )
-    return placed
+    const hasOwnPages = (value.codes ?? []).length > 0
+    return [...placed, ...(hasOwnPages ? renderOwnErrorPages(value, context) : renderRepeatedErrorPages(context))]
   },
+}
+
+function renderOwnErrorPages(value: ErrorHandling, context: RenderContext): readonly PlacedOutput[] {
+  const { backend = defaultBackendName, codes = [], keepsUpstreamErrors } = value
+  // A script can read an error page only if that has the CORS headers too (ingress-nginx issue 9009).
+  const policy = overridesCors(context) ? undefined : featureOf(context.location.features, cors)
+  const { location: corsNodes = [], http = [] } = policy === undefined ? {} : renderErrorPageCors(policy, context)
+  const variant = { cors: corsNodes, authHeaders: appliedExternalAuth(context)?.responseHeaders ?? [] }
+  return [
+    ...(keepsUpstreamErrors ? [] : [at('errors', directive('proxy_intercept_errors', 'on'))]),
+    // Any snippet of the host may refer to the error location without a suffix.
+    ...codes.map((code) => inServer(renderErrorLocation(backend, code, context))),
+    ...(corsNodes.length > 0 ? [inHttp(...http)] : []),
+    ...renderErrorPages(backend, codes, context, variant),
+  ]
+}
+
+/**
+ * Repeats the ConfigMap's error pages where the inherited ones would not do: beside the `error_page` of `auth-signin`,
+ * which ends their inheritance, and if they must not get the client's copy of an authentication service's headers.
+ */
+function renderRepeatedErrorPages(context: RenderContext): readonly PlacedOutput[] {
+  const codes = context.settings['custom-http-errors']
+  const auth = codes.length === 0 ? undefined : appliedExternalAuth(context)
+  if (auth === undefined) return []
+  const authHeaders = auth.responseHeaders
+  // An `error_page` in a snippet takes the place of the ConfigMap's.
+  const inheritsPages = !handWrittenDirectives(context).some(({ name }) => name === 'error_page')
+  const isRepeated = auth.signin !== undefined || (authHeaders.length > 0 && inheritsPages)
+  return isRepeated ? renderErrorPages(defaultBackendName, codes, context, { authHeaders }) : []
+}
+
+/** Renders the `error_page` directives, and their locations if those are a variant. */
+function renderErrorPages(
+  backend: string,
+  codes: readonly number[],
+  context: RenderContext,
+  variant: ErrorPageVariant,
+): readonly PlacedOutput[] {
+  const suffix = errorLocationSuffix(context, variant)
+  return codes.flatMap((code) => [
+    at('errors', directive('error_page', code, '=', errorLocationName(backend, code, suffix))),
+    ...(suffix === '' ? [] : [inServer(renderErrorLocation(backend, code, context, variant))]),
+  ])
+}
+
+function appliedExternalAuth(context: RenderContext): ExternalAuth | undefined {
+  const auth = featureOf(context.location.features, externalAuth)
+  return auth && appliesToLocation(auth, context) ? auth : undefined
 }
 
 /** Reports whether a snippet or `custom-headers` may allow fewer origins than the CORS annotations do. */

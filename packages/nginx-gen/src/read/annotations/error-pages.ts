@@ -15,28 +15,65 @@ import {
   word,
 } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
-import type { ControllerOptions } from '../flags/controller-options.ts'
 import { hasLua } from '../flags/form.ts'
+import type { RenderContext } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
+import type { Server } from '../model/server.ts'
 import { hashWithoutRouteValues } from './as-data.ts'
 import { luaLoopProtectionHook } from './lua-directives.ts'
 import { renderModsecurityOptOut } from './modsecurity.ts'
 
-/** Returns the name of the error location for one backend, status code and list of CORS directives. */
-export function errorLocationName(backend: string, code: number, cors: readonly ConfigNode[] = []): TextArgument {
-  return literal(`@custom_${backend}_${code}${cors.length === 0 ? '' : `_cors_${hashWithoutRouteValues(cors)}`}`)
+/** What an Ingress adds to its error locations. Each combination has locations of its own. */
+export interface ErrorPageVariant {
+  readonly cors?: readonly ConfigNode[]
+  /** The headers that carry the identity from an authentication service. */
+  readonly authHeaders?: readonly string[]
+}
+
+type ErrorPageContext = Pick<RenderContext, 'settings' | 'options'> & { readonly server?: Server }
+
+const clientCertificateHeaders = [
+  'ssl-client-cert',
+  'ssl-client-verify',
+  'ssl-client-subject-dn',
+  'ssl-client-issuer-dn',
+]
+
+/** Removes the client's own copies of the identity headers. Those that the error location sets need no removal. */
+function renderRemovedHeaders({ server }: ErrorPageContext, authHeaders: readonly string[]): readonly Directive[] {
+  const names = [...(server?.clientAuth?.kind === 'verify' ? clientCertificateHeaders : []), ...authHeaders]
+  const ownNames = ['X-Code', ...errorPageRequestHeaders.map(([name]) => name)].map((name) => name.toLowerCase())
+  return [...new Set(names.map((name) => name.toLowerCase()))]
+    .filter((name) => !ownNames.includes(name))
+    .map((name) => directive('proxy_set_header', literal(name), literal('')))
+}
+
+/** Returns the name of the error location for one backend and status code. `suffix` is that of a variant. */
+export function errorLocationName(backend: string, code: number, suffix = ''): TextArgument {
+  return literal(`@custom_${backend}_${code}${suffix}`)
+}
+
+export function errorLocationSuffix(
+  context: ErrorPageContext,
+  { cors = [], authHeaders = [] }: ErrorPageVariant,
+): string {
+  const corsPart = cors.length === 0 ? '' : `_cors_${hashWithoutRouteValues(cors)}`
+  if (authHeaders.length === 0) return corsPart
+  return `${corsPart}_auth_${hashWithoutRouteValues(renderRemovedHeaders(context, authHeaders))}`
 }
 
 /** Renders the error location for one backend and status code. Every server that refers to it must contain it. */
 export function renderErrorLocation(
   backend: string,
   code: number,
-  { settings, options }: { readonly settings: Settings; readonly options: ControllerOptions },
-  cors: readonly ConfigNode[] = [],
+  context: ErrorPageContext,
+  variant: ErrorPageVariant = {},
 ): Block {
+  const { settings, options } = context
+  const { cors = [], authHeaders = [] } = variant
   return block(
     'location',
-    [errorLocationName(backend, code, cors)],
+    [errorLocationName(backend, code, errorLocationSuffix(context, variant))],
     [
       directive('internal'),
       // Keeps ModSecurity from inspecting the request a second time.
@@ -46,6 +83,7 @@ export function renderErrorLocation(
       directive('proxy_intercept_errors', 'off'),
       ...errorPageRequestHeaders.map(([name, value]) => directive('proxy_set_header', name, word(value))),
       directive('proxy_set_header', 'X-Code', code),
+      ...renderRemovedHeaders(context, authHeaders),
       // nginx has discarded the oversized body, so a backend that received its Content-Length would wait forever.
       ...(code === 413
         ? [directive('proxy_pass_request_body', 'off'), directive('proxy_set_header', 'Content-Length', literal(''))]

@@ -71,11 +71,14 @@ export interface ExternalAuth {
 /** The cache zone for auth responses. It is declared once, in the `http` block. */
 const cacheZone = 'auth_cache'
 
+/** Reports false for a path that `no-auth-locations` exempts. */
+export function appliesToLocation({ isMandatory }: ExternalAuth, { location, settings }: RenderContext): boolean {
+  return isMandatory || !settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
+}
+
 /** Renders everything that a location needs for external authentication, or nothing if its path is exempt. */
 export function renderExternalAuth(value: ExternalAuth | undefined, context: RenderContext): readonly PlacedOutput[] {
-  const { location, settings } = context
-  const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
-  if (value === undefined || (isExempt && !value.isMandatory)) return []
+  if (value === undefined || !appliesToLocation(value, context)) return []
   // `renderSubrequest` adds the destination check, which keeps a tenant's auth URL from reaching loopback or link-local
   // addresses: nginx resolves the URL's host through the controller, which rejects such answers.
   const subrequest = renderSubrequest(buildAuthSubrequest(value, context), context)

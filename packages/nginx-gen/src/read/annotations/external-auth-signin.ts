@@ -14,8 +14,6 @@ import { hashWithoutRouteValues } from './as-data.ts'
 import type { AuthCookieDirectives } from './auth-cookies.ts'
 import { cors } from './cors.ts'
 import { renderCors } from './cors-render.ts'
-import { errorHandling } from './default-backend.ts'
-import { renderGlobalErrorPages } from './error-pages.ts'
 import { renderModsecurityOptOut } from './modsecurity.ts'
 
 /** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
@@ -34,17 +32,11 @@ export function renderSignin(
     renderEscapedRequestUri(context),
     directive('return', 302, url),
   ]
-  // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
-  const hasCustomErrorPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
   // Locations with equal settings get the same name, and so share one sign-in location.
   const name = `@signin-${hashWithoutRouteValues(children)}`
   // `at` places directives in a section of the protected location, and `inServer` in its server block.
   return [
-    at(
-      'auth',
-      directive('error_page', 401, '=', literal(name)),
-      ...(hasCustomErrorPages ? [] : renderGlobalErrorPages(context.settings)),
-    ),
+    at('auth', directive('error_page', 401, '=', literal(name))),
     inServer(block('location', [literal(name)], children)),
   ]
 }
