@@ -386,3 +386,11 @@ it.each([
   const { events, lines } = start(objects)
   expect([events, lines.length]).toEqual([expected, expected.length])
 })
+
+it('reports a route that loses every match, and names the winner', () => {
+  const objects = routeTo('web', 80)
+  const copy = { ...objects.at(-1), metadata: { namespace: 'shop', name: 'second' } }
+  const { events, lines } = start([...objects, copy])
+  expect(events).toEqual(['HTTPRoute second DuplicateMatches'])
+  expect(lines).toEqual([expect.stringMatching(/^W .*HTTPRoute shop\/second .*HTTPRoute shop\/r;/)])
+})

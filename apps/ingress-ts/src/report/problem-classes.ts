@@ -3,6 +3,7 @@
 // A problem's `code` is its general category, and its `reason` is the specific cause.
 
 import type { Problem } from '@kubewire/kube-model'
+import { duplicateRouteReason } from '@kubewire/nginx-gen/internal'
 
 /** Reports whether the problem means that a value in the controller's ConfigMap is not applied. */
 export function isRejectedSetting({ code, severity }: Problem): boolean {
@@ -53,6 +54,7 @@ export function eventReason(problem: Problem): string | undefined {
     return code.startsWith('NGX_ANNOTATION') ? 'AnnotationParsingFailed' : 'Rejected'
   // A Gateway API route, such as an HTTPRoute.
   if (object.kind.endsWith('Route') && severity === 'error') return problem.reason ?? 'Rejected'
+  if (problem.reason === duplicateRouteReason) return duplicateRouteReason
   if (object.kind === 'Ingress' && code === 'NGX_BACKEND') return 'BackendNotFound'
   // The remaining Events are about a part of an object, or a Secret's certificate, that is not used.
   if (['NGX_CONFLICT', 'NGX_HOST_OWNED', 'NGX_DESTINATION', 'NGX_CANARY'].includes(code)) return 'Ignored'

@@ -24,6 +24,7 @@ const rulesAddedAfterBaselines = [
   'auth-signin-loop',
   'cors-credentials-for-any-origin',
   'grpc-route-shadowed',
+  'route-never-matches',
 ]
 
 /** Reports whether this run checked the entry's rule in its environment. `--only`, `--skip` and `--env` limit a run. */

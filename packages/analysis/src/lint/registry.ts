@@ -40,6 +40,7 @@ import { redirectLoop } from './rules/redirect-loop.ts'
 import { regexSpreadsOverHost } from './rules/regex-spreads-over-host.ts'
 import { rewriteDropsPath } from './rules/rewrite-drops-path.ts'
 import { routeInvalid } from './rules/route-invalid.ts'
+import { routeNeverMatches } from './rules/route-never-matches.ts'
 import { routeNotAttached } from './rules/route-not-attached.ts'
 import { routePolicyIgnored } from './rules/route-policy-ignored.ts'
 import { routeShadowedByIngress } from './rules/route-shadowed-by-ingress.ts'
@@ -95,6 +96,7 @@ export const lintRules: readonly LintRule[] = [
   regexSpreadsOverHost,
   rewriteDropsPath,
   routeInvalid,
+  routeNeverMatches,
   routeNotAttached,
   routePolicyIgnored,
   routeShadowedByIngress,

@@ -23,6 +23,8 @@ export const stageOrder = [
   'backend-policies', // the status of all BackendTLSPolicies
   'served-routes', // one route, with its status conditions and rendered rules
   'grpc-ties', // one GRPCRoute: whether an HTTPRoute takes precedence for some of its calls
+  'equal-matches', // one match that several routes have: which of them gets its requests
+  'duplicate-routes', // one route that loses such a match: whether it loses all of them
   'route-entries', // the routing table entry of one listener and hostname
   'route-parts', // one part of a large routing table entry, which is split so that a change rewrites less
   'stream-routes', // all TLS, TCP and UDP routes

@@ -11,6 +11,7 @@
 import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { byRank, type RouteRank, rankOf } from '../../generate/routing/conflicts/route-precedence.ts'
 import {
   type EntrySource,
   printEntry,
@@ -22,7 +23,6 @@ import { renderRoute } from '../../generate/routing/gateway-entries/gateway-rule
 import { challengeKeys } from '../../generate/routing/gateway-entries/gateway-table.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { ServedListener, ServedRoute } from './gateway-tables.ts'
-import { byRank, type RouteRank, rankOf } from './route-precedence.ts'
 import type { PipelineSettings, StageContext } from './stage-parts.ts'
 
 /**

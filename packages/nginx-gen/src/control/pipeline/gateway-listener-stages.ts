@@ -23,6 +23,7 @@ import {
   resolveClassesAndGateways,
 } from '@kubewire/kube-model/internal/gateway'
 import { gatewayFaults } from '../../generate/routing/conflicts/gateway-problems.ts'
+import { byPrecedence } from '../../generate/routing/conflicts/route-precedence.ts'
 import { invalidSharedListeners } from '../../generate/routing/gateway-entries/gateway-placeholders.ts'
 import { findIngressHost } from '../../generate/routing/hosts/ingress-hosts.ts'
 import { buildListenerClaimants, isMultiTenant } from '../../read/claims/gateway-claims.ts'
@@ -37,7 +38,6 @@ import { buildGatewayPassthroughs, buildGatewayStreams } from '../../read/transl
 import type { PipelineStage } from '../graph/graph.ts'
 import { diagnoseStreamRoutes } from './diagnostics.ts'
 import { emptyResolution, type GatewayStageContext, type GatewayTables, reportGatewayErrors } from './gateway-tables.ts'
-import { byPrecedence } from './route-precedence.ts'
 
 /** Adds the stages and returns them. */
 export function addListenerStages(parts: GatewayStageContext): readonly PipelineStage[] {

@@ -27,6 +27,7 @@ import { buildResolverOptions } from '../../read/translate/gateway-resolver-opti
 import { GatewayResourceCollector } from '../../read/translate/gateway-resources.ts'
 import type { PipelineStage } from '../graph/graph.ts'
 import { getObjectByKey } from '../graph/inputs.ts'
+import { addDuplicateRouteStages } from './duplicate-route-stages.ts'
 import { addRoutingEntryStages, routingTableKeysOf } from './gateway-entry-stages.ts'
 import { claimHostnames, withAllowedHosts, withHostAndConflictConditions } from './gateway-route-hosts.ts'
 import { addRouteStatusStage } from './gateway-status-stage.ts'
@@ -42,12 +43,17 @@ interface RouteWithListeners extends AttachedRoute {
 interface RouteConsumers {
   readonly putStatus: (key: string, served: ServedRoute) => void
   readonly putRoutingEntries: (served: ServedRoute) => void
+  readonly putMatches: (served: ServedRoute) => void
 }
 
 /** Adds the stages, and returns the stage `routes`, in which the pipeline marks each changed route as dirty. */
 export function addRouteStages(parts: GatewayStageContext): PipelineStage {
   const { graph } = parts
-  const consumers = { putStatus: addRouteStatusStage(parts), putRoutingEntries: addRoutingEntryStages(parts) }
+  const consumers = {
+    putStatus: addRouteStatusStage(parts),
+    putRoutingEntries: addRoutingEntryStages(parts),
+    putMatches: addDuplicateRouteStages(parts),
+  }
   const attachedRoutes = graph.table<RouteWithListeners>({ onChange: (key) => servedStage.dirtyKeys.add(key) })
   const servedStage = graph.stage('served-routes', (key) => {
     const [attached] = attachedRoutes.getAllUntracked(key)
@@ -127,6 +133,7 @@ function serveRoute(
   const served = { route: routeToServe, listeners, features }
   putRouteResources(parts, key, served, resources)
   putInRoutingTable(parts, consumers, served)
+  consumers.putMatches(served)
 }
 
 /** Adds a route to the routing table. If there is none, the stage `base-config` renders the route into nginx.conf. */

@@ -12,6 +12,7 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { checkReferenceGrant, listenerId, withAttachedRoutes } from '@kubewire/kube-model/internal/gateway'
+import { byPrecedence } from '../../generate/routing/conflicts/route-precedence.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
@@ -19,7 +20,6 @@ import { addListenerStages } from './gateway-listener-stages.ts'
 import { addRouteStages } from './gateway-route-stages.ts'
 import { createGatewayTables, type GatewayTables } from './gateway-tables.ts'
 import type { HostLayout } from './ingress-stages.ts'
-import { byPrecedence } from './route-precedence.ts'
 import type { StageContext } from './stage-parts.ts'
 
 /** The stages and tables that later stages and the status writer use. */

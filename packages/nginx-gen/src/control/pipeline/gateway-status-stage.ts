@@ -7,8 +7,8 @@
 
 import { type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
 import { competingMatchesOf, withLostTies } from '../../generate/routing/conflicts/grpc-tie-status.ts'
+import { byPrecedence } from '../../generate/routing/conflicts/route-precedence.ts'
 import { emptyResolution, type GatewayStageContext, reportGatewayErrors, type ServedRoute } from './gateway-tables.ts'
-import { byPrecedence } from './route-precedence.ts'
 
 /** Adds the stage. Returns the function to call for each route once its other status conditions are known. */
 export function addRouteStatusStage(parts: GatewayStageContext): (key: string, served: ServedRoute) => void {
