@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:https'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { ask, get, type Lab, until } from './lab.ts'
@@ -31,10 +32,20 @@ function site(name) {
 const verifying = (name) =>
   ingress('victim', name, { 'auth-tls-secret': `victim/${name}`, 'auth-tls-verify-client': 'optional' })
 
-const dial = (name) =>
-  connect({ port: 443, host: '127.0.0.1', servername: `${name}.victim.test`, rejectUnauthorized: false })
-const getTls = (name) =>
-  ask({ agent: undefined, createConnection: () => dial(name), headers: { host: `${name}.victim.test` } })
+const backendTlsPolicy = (name, hostname, ca) => ({
+  apiVersion: gatewayApi,
+  kind: 'BackendTLSPolicy',
+  metadata: { namespace: 'victim', name },
+  spec: {
+    targetRefs: [{ group: '', kind: 'Service', name }],
+    validation: { hostname, caCertificateRefs: [{ group: '', ...ca }] },
+  },
+})
+
+const dial = (name, clientPair = {}) =>
+  connect({ port: 443, host: '127.0.0.1', servername: `${name}.victim.test`, rejectUnauthorized: false, ...clientPair })
+const getTls = (name, clientPair = {}) =>
+  ask({ agent: undefined, createConnection: () => dial(name, clientPair), headers: { host: `${name}.victim.test` } })
 
 function servedName(name) {
   return new Promise((resolve) => {
@@ -148,15 +159,6 @@ export const keyMaterialScenarios = {
 
   'a CA bundle or CRL that nginx cannot load denies': async (lab: Lab) => {
     const { root, bundles, crls, loadsWith } = samples
-    const policy = (name) => ({
-      apiVersion: gatewayApi,
-      kind: 'BackendTLSPolicy',
-      metadata: { namespace: 'victim', name },
-      spec: {
-        targetRefs: [{ group: '', kind: 'Service', name }],
-        validation: { hostname: 'backend.test', caCertificateRefs: [{ group: '', kind: 'ConfigMap', name }] },
-      },
-    })
     const objects = [
       ...Object.entries(bundles).flatMap(([name, pem]) => [
         secret(`ca-${name}`, { 'ca.crt': pem }),
@@ -164,7 +166,7 @@ export const keyMaterialScenarios = {
         ingress('victim', `backend-${name}`, { 'proxy-ssl-secret': `victim/ca-${name}` }),
         configMap('victim', name, { 'ca.crt': pem }),
         ...service('victim', name, [addresses.victim]),
-        policy(name),
+        backendTlsPolicy(name, 'backend.test', { kind: 'ConfigMap', name }),
         route('victim', `route-${name}`, { rules: [{ backendRefs: [{ name, port: 80 }] }] }),
       ]),
       ...Object.entries(crls).flatMap(([name, pem]) => [
@@ -184,6 +186,39 @@ export const keyMaterialScenarios = {
       (pem) => (loadsWith({ ssl_crl: pem }) ? '200 victim' : '403'),
     )
     assert.doesNotMatch(lab.controller.output(), /\[emerg\]|SSL_CTX_/)
+    lab.remove(...objects)
+  },
+
+  "intermediates in tls.crt complete a peer's chain, and a root there admits no client": async (lab: Lab) => {
+    const pki = createPki(mkdtempSync(join(lab.runDir, 'pki-')))
+    const [root, otherRoot] = [pki.issue('root'), pki.issue('other-root')]
+    const issuer = pki.issue('issuer', { by: 'root' })
+    const peer = pki.issue('peer', { by: 'issuer', isCa: false })
+    const stranger = pki.issue('stranger', { by: 'other-root', isCa: false })
+    const crossSignedRoot = pki.issue('cross', { by: 'other-root', commonName: 'root' })
+    const backend = createServer(peer, (_, response) => response.end('tls')).listen(8444, addresses.victim)
+    const chain = [peer, issuer, crossSignedRoot, otherRoot].map(({ cert }) => cert).join('')
+    const toBackend = {
+      'backend-protocol': 'HTTPS',
+      'proxy-ssl-secret': 'victim/chain',
+      'proxy-ssl-verify': 'on',
+      'proxy-ssl-name': 'vault.victim.test',
+    }
+    const objects = [
+      secret('chain', { 'ca.crt': root.cert, 'tls.crt': chain, 'tls.key': peer.key }),
+      ingress('victim', 'mutual', { 'auth-tls-secret': 'victim/chain' }),
+      ...service('victim', 'vault', [addresses.victim], 8444),
+      ingress('victim', 'vault', toBackend, { service: 'vault' }),
+      secret('vault-ca', { 'ca.crt': root.cert + issuer.cert }),
+      backendTlsPolicy('vault', 'vault.victim.test', { kind: 'Secret', name: 'vault-ca' }),
+      route('victim', 'to-vault', { rules: [{ backendRefs: [{ name: 'vault', port: 80 }] }] }),
+    ]
+    await change(lab, objects)
+    assert.equal(await getTls('mutual', peer), '200 victim')
+    assert.match(await getTls('mutual', stranger), /^400/)
+    assert.equal(await get('vault.victim.test'), '200 tls')
+    assert.equal(await get('to-vault.victim.test'), '200 tls')
+    backend.close()
     lab.remove(...objects)
   },
 

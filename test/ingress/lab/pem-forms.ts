@@ -37,8 +37,11 @@ export function createPki(dir: string) {
   const openssl = (args) => String(execFileSync('openssl', args.split(' '), { cwd: dir, stdio: 'pipe' }))
   const read = (name) => readFileSync(join(dir, name), 'utf8')
   return {
-    issue(name, { by = '', key = 'ec -pkeyopt ec_paramgen_curve:P-256', digest = 'sha256' } = {}) {
-      const subject = `-subj /CN=${name} -addext subjectAltName=DNS:*.victim.test`
+    issue(
+      name,
+      { by = '', key = 'ec -pkeyopt ec_paramgen_curve:P-256', digest = 'sha256', commonName = name, isCa = true } = {},
+    ) {
+      const subject = `-subj /CN=${commonName} -addext subjectAltName=DNS:*.victim.test${isCa ? '' : ' -addext basicConstraints=CA:FALSE'}`
       const issuer = by && ` -CA ${by}.crt -CAkey ${by}.key`
       openssl(`req -x509 -nodes -${digest} -newkey ${key} -keyout ${name}.key -out ${name}.crt ${subject}${issuer}`)
       return { cert: read(`${name}.crt`), key: read(`${name}.key`) }

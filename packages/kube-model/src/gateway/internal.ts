@@ -12,7 +12,7 @@ export {
   listenersIncludingWaiting,
   withAttachedRoutes,
 } from './parent-listeners.ts'
-export { checkReferenceGrant, type ListenerRejection } from './references.ts'
+export { checkReferenceGrant, findCaBundle, type ListenerRejection } from './references.ts'
 export { buildRouteResolverContext, createResolverRejecting } from './resolve.ts'
 export { type AttachedRoute, type RouteResolverContext, resolveRoute } from './route.ts'
 export { isStreamListener, isStreamRouteKind, isTerminatingTlsListener, routeKinds } from './route-kinds.ts'

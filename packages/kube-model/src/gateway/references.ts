@@ -2,6 +2,7 @@
 // Secrets and CA bundles. Errors are returned as a `Fault`, which is the reason and message of a status condition.
 
 import { matchesSelector, selectorOf } from '../labels.ts'
+import { memoizeByIdentity } from '../memoize.ts'
 import type { ConfigMap } from '../objects/config-map.ts'
 import { type AllowedNamespaces, type GatewayReference, gatewayGroup, type ReferenceGrant } from '../objects/gateway.ts'
 import { type ObjectRef, printRef, refOf } from '../objects/meta.ts'
@@ -139,8 +140,8 @@ export function checkCertificateRenewal(
 }
 
 /**
- * Resolves references to CA ConfigMaps, and returns the usable ones and the first error. `wrongKindReason` is the
- * reason to report for a reference to another kind.
+ * Resolves references to the ConfigMaps or Secrets of CAs, and returns the usable ones and the first error.
+ * `wrongKindReason` is the reason to report for a reference to another kind.
  */
 export function resolveCaBundles(
   context: GatewayResolverContext,
@@ -151,16 +152,45 @@ export function resolveCaBundles(
   const reason = 'InvalidCACertificateRef'
   const results = references.map((reference): ConfigMap | Fault => {
     const to = referencedObjectRef(from, reference, 'ConfigMap')
-    if (!isCoreKind(reference, 'ConfigMap'))
-      return { reason: wrongKindReason, message: `${printRef(to)} is not a core ConfigMap` }
+    if (!isCoreKind(reference, 'ConfigMap') && !isCoreKind(reference, 'Secret'))
+      return { reason: wrongKindReason, message: `${printRef(to)} is not a core ConfigMap or Secret` }
     const grantError = checkReferenceGrant(context, from, to)
     if (grantError !== undefined) return grantError
-    const configMap = context.snapshot.configMaps.get(to.name, to.namespace) ?? missingObjectError(reason, to)
-    if (isFault(configMap)) return configMap
+    const configMap = findCaBundle(context.snapshot, to)
+    if (configMap === undefined) return missingObjectError(reason, to)
     const errorDetail = configMap.data?.['ca.crt'] ? context.options.checkCaBundle?.(configMap) : 'it has no ca.crt'
     return errorDetail === undefined ? configMap : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
   })
   return { caBundles: results.filter((result): result is ConfigMap => !isFault(result)), fault: results.find(isFault) }
+}
+
+/** Returns the ConfigMap of a CA. A Secret is returned as a ConfigMap with only its `ca.crt`. */
+export function findCaBundle(
+  { configMaps, secrets }: GatewaySnapshot,
+  { kind, name, namespace }: ObjectRef,
+): ConfigMap | undefined {
+  if (kind !== 'Secret') return configMaps.get(name, namespace)
+  const secret = secrets.get(name, namespace)
+  return secret && caBundleOfSecret(secret)
+}
+
+const caBundleOfSecret = memoizeByIdentity(({ metadata = {}, data }: Secret): ConfigMap => {
+  // Annotations are left out, because that of `kubectl apply` repeats the private key.
+  const { name = '', namespace = 'default', resourceVersion = '' } = metadata
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name, namespace, resourceVersion },
+    data: { 'ca.crt': decodeOrEmpty(data?.['ca.crt'] ?? '') },
+  }
+})
+
+function decodeOrEmpty(base64: string): string {
+  try {
+    return new TextDecoder().decode(Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)))
+  } catch {
+    return ''
+  }
 }
 
 /** Builds the error for a list of CA references of which none is usable. It keeps the message of `cause`, if any. */

@@ -86,7 +86,7 @@ function resolveValidation(
   validation: NonNullable<BackendTlsPolicy['spec']>['validation'] | undefined,
 ): ResolvedValidation {
   const caRefs = validation?.caCertificateRefs ?? []
-  // `InvalidKind` is the reason to report for a reference to anything but a ConfigMap.
+  // `InvalidKind` is the reason to report for a reference to anything but a ConfigMap or Secret.
   const { caBundles, fault: caError } = resolveCaBundles(context, policy, caRefs, 'InvalidKind')
   const hasCa = caBundles.length > 0 || validation?.wellKnownCACertificates === 'System'
   let acceptedError: Fault | undefined

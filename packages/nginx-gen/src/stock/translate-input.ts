@@ -12,13 +12,14 @@ import { updateModelEndpoints } from './follow-endpoints.ts'
 import { misspeltAnnotationWarnings } from './misspelt.ts'
 import { prepareStockInput, type StockInput } from './read-input.ts'
 import { translateForStock } from './translate-for-stock.ts'
+import { weakKeyMaterialWarnings } from './weak-key-material.ts'
 
 /** The result of translating the objects into the model of servers and backends (`translation.value`). */
 interface TranslatedInput {
   /** The objects that were translated. Unusable ones have been replaced by objects that deny their requests. */
   readonly input: StockInput
   readonly translation: Translation
-  /** Warnings about misspelt or blank annotations on the Ingresses that are served. */
+  /** Warnings about misspelt or blank annotations on the Ingresses that are served, and about weak keys. */
   readonly warnings: readonly Problem[]
 }
 
@@ -44,7 +45,11 @@ export function translateInFull(parsed: ReadObjectsResult, flags: Partial<Contro
   return {
     input,
     translation,
-    warnings: [...misspeltAnnotationWarnings(served, prefix), ...blankAccessRuleWarnings(served, prefix)],
+    warnings: [
+      ...misspeltAnnotationWarnings(served, prefix),
+      ...blankAccessRuleWarnings(served, prefix),
+      ...weakKeyMaterialWarnings(translation.value, input.snapshot),
+    ],
   }
 }
 

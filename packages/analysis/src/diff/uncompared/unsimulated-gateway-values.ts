@@ -5,7 +5,14 @@
 // input. `undefined` means that it need not be compared.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import type {
+  BackendTlsPolicy,
+  Gateway,
+  GatewayReference,
+  GatewayRoute,
+  GatewaySnapshot,
+} from '@kubewire/kube-model/gateway'
+import { findCaBundle } from '@kubewire/kube-model/internal/gateway'
 import { isAllowlistKey } from '../../input/access.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
@@ -23,7 +30,7 @@ export function gatewayApiValues(input: Input, coverage: RequestCoverage): reado
   return [
     ...[...(snapshot.gateways ?? [])].map((gateway) => gatewayValues(input, gateway, coverage)),
     ...gatewayRoutesOf(snapshot).map((route) => routeValues(input, route, coverage)),
-    ...policies.map((object) => ({ object, values: { spec: (object as { readonly spec?: unknown }).spec } })),
+    ...policies.map((object) => tlsPolicyValues(input, object)),
   ]
 }
 
@@ -58,9 +65,8 @@ function referencedConfigMapValues(
 function gatewayValues(input: Input, object: Gateway, coverage: RequestCoverage): ObjectValues {
   const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
   const { default: common, perPort = [] } = tls?.frontend ?? {}
-  const caBundles = [common, ...perPort.map((one) => one.tls)]
-    .flatMap((one) => one?.validation?.caCertificateRefs ?? [])
-    .map(({ name, namespace = object.metadata?.namespace }) => input.snapshot.configMaps.get(name, namespace)?.data)
+  const caRefs = [common, ...perPort.map((one) => one.tls)].flatMap((one) => one?.validation?.caCertificateRefs ?? [])
+  const caBundles = caBundleValues(input, object, caRefs)
   const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
   const values = {
     ...referencedConfigMapValues(input, object, infrastructure?.parametersRef, coverage),
@@ -75,6 +81,26 @@ function gatewayValues(input: Input, object: Gateway, coverage: RequestCoverage)
     'spec.listeners[*].tls.options': options.length > 0 ? options : undefined,
   }
   return { object, values }
+}
+
+function tlsPolicyValues(input: Input, object: BackendTlsPolicy): ObjectValues {
+  const caBundles = caBundleValues(input, object, object.spec?.validation?.caCertificateRefs ?? [])
+  const values = {
+    spec: object.spec,
+    'spec.validation.caCertificateRefs': caBundles.some(Boolean) ? caBundles : undefined,
+  }
+  return { object, values }
+}
+
+function caBundleValues(
+  { snapshot }: Input,
+  owner: KubeObject,
+  references: readonly GatewayReference[],
+): readonly unknown[] {
+  return references.map(
+    ({ kind = 'ConfigMap', name, namespace = owner.metadata?.namespace ?? 'default' }) =>
+      findCaBundle(snapshot, { kind, name, namespace })?.data,
+  )
 }
 
 /** Each filter is compared together with its rule's `matches`, so that moving it to another rule is a change. */

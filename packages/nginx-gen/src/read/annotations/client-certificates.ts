@@ -4,6 +4,7 @@
 // Source: ingress-nginx 1.15 annotations/authtls.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
+import { withIntermediates } from '../../language/encoding/intermediates.ts'
 import { certificateLabel, crlLabel, whyBundleUnloadable } from '../../language/encoding/key-material.ts'
 import { word } from '../../language/syntax/node.ts'
 import { isValidPcre } from '../../language/values/compiles.ts'
@@ -204,5 +205,5 @@ function readCaSecret(
   const crl = decodeBase64(data['ca.crl'])
   const crlError = crl === undefined ? undefined : whyBundleUnloadable(crl, crlLabel)
   if (crlError !== undefined) return { message: `ca.crl of Secret ${name} is not a valid revocation list: ${crlError}` }
-  return { ca, crl }
+  return { ca: withIntermediates(ca, decodeBase64(data['tls.crt']), context.options.keyMatches), crl }
 }

@@ -5,6 +5,7 @@
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { keyMatches } from '../../language/encoding/embedded-key.ts'
+import { withIntermediates } from '../../language/encoding/intermediates.ts'
 import { certificateLabel, checkKeyPair, whyBundleUnloadable } from '../../language/encoding/key-material.ts'
 import { whyTooWeak } from '../../language/encoding/security-level.ts'
 import { type ConfigNode, type Directive, directive, interpolated, literal } from '../../language/syntax/node.ts'
@@ -225,9 +226,10 @@ function readProxySslSecret(
   if (data === undefined) return missingObjectError('Secret', name, reference)
   const certificate = decodeBase64(data['tls.crt'])
   const key = decodeBase64(data['tls.key'])
-  const ca = decodeBase64(data['ca.crt'])
-  const caError = ca === undefined ? undefined : whyBundleUnloadable(ca, certificateLabel)
+  const roots = decodeBase64(data['ca.crt'])
+  const caError = roots === undefined ? undefined : whyBundleUnloadable(roots, certificateLabel)
   if (caError !== undefined) return { message: `ca.crt of Secret ${name} is not a valid certificate: ${caError}` }
+  const ca = roots && withIntermediates(roots, certificate, context.options.keyMatches)
   if (certificate === undefined || key === undefined) {
     return ca === undefined
       ? { message: `Secret ${name} has neither ca.crt nor tls.crt and tls.key` }

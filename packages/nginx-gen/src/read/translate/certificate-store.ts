@@ -66,6 +66,12 @@ export function readTlsSecret(
   return whyTooWeak(parsed.weaknesses, level, options.host?.rejectsWeakSignatures) ?? parsed.pair
 }
 
+/** Returns what a security level may object to in a usable key pair. */
+export function weaknessesOf(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): readonly Weakness[] {
+  const parsed = cachedSecretParser(options.keyMatches ?? keyMatches)(secret)
+  return typeof parsed === 'string' ? [] : parsed.weaknesses
+}
+
 /**
  * Returns a cached `parseTlsSecret`. There is one cache for each function that checks keys, and in it one result for
  * each Secret object.
