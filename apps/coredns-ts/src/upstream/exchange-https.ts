@@ -73,8 +73,9 @@ export function createHttpsUpstreamClient(maxSockets: number, tlsCache: Upstream
       const { signal } = request.abortController
       requestsInFlight.add(request)
       const sessionPromise = sessions.get(upstream) ?? connect(upstream, options)
+      let session: ClientHttp2Session | undefined
       try {
-        const session = await sessionPromise
+        session = await sessionPromise
         signal.throwIfAborted()
         // RFC 8484 §4.1: use message ID 0, so that HTTP caches can work.
         const httpRequest = buildRequest(upstream, Buffer.from(encodeQuery({ ...query, id: 0 })), options)
@@ -88,8 +89,8 @@ export function createHttpsUpstreamClient(maxSockets: number, tlsCache: Upstream
         // COMPAT: a DNS message counts whatever the status is.
         return result.kind === 'error' && status !== 200 ? { ...result, error: `http status ${status}` } : result
       } catch (cause) {
-        // The connection may be dead, so let the next query open a new one.
-        if (cause instanceof TimeoutError) forgetSession(upstream, sessionPromise)
+        // The connection may be dead, so let the next query open a new one. Over HTTP/1.1, the request has closed its own.
+        if (cause instanceof TimeoutError && session !== undefined) forgetSession(upstream, sessionPromise)
         return toErrorResult(cause)
       } finally {
         requestsInFlight.delete(request)

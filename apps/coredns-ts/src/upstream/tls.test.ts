@@ -224,6 +224,15 @@ describe.each([
     expect(await ask((response) => response.end(Buffer.concat([reply], 65_536)))).toContain('larger')
   })
 
+  it('is dialled once more after a timeout', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const { ask, sockets } = await start()
+    expect(await ask(() => vi.advanceTimersByTime(60_000))).toBe('timeout')
+    const { length } = sockets
+    expect([await ask(), sockets.length]).toEqual(['reply', length + 1])
+  })
+
   it('can be queried again after a request timed out or was abandoned', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     onTestFinished(() => void vi.useRealTimers())
