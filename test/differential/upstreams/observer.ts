@@ -18,11 +18,11 @@ interface BlockPorts {
 /** The number of failed health checks of the upstream on a port, by the program's metrics. */
 export type FailedChecks = (upstreamPort: number) => number
 
-/** A response, and when it arrived. */
+/** A response, and how long it took. */
 interface Asked {
   readonly name: string
   readonly response: string
-  readonly answeredMs: number
+  readonly waitedMs: number
 }
 
 /** Longer than any query takes: the last attempt starts within 5 s. */
@@ -124,26 +124,26 @@ export class Observer {
     const { transport, fields } = this.schedule.client
     const query = encodeQuery(queryOf(name, rrType.A, { ...fields, id: 4711 }))
     const target = { address: '127.0.0.1', port: this.ports.port, waitMs: responseLimitMs }
+    const startMs = performance.now()
     const [reply] = await (transport === 'udp'
       ? askOverUdp(query, target)
       : askOverTcp(query, target, undefined, false))
     return {
       name,
       response: reply ? describeResponse(Buffer.from(reply)) : 'no response',
-      answeredMs: performance.now(),
+      waitedMs: performance.now() - startMs,
     }
   }
 
   /** Describes the response and what the upstreams received for it, but not which upstream that was. */
-  private describe({ name, response, answeredMs }: Asked): string {
+  private describe({ name, response, waitedMs }: Asked): string {
     const queries = this.received.filter((query) => query.name === name)
-    // The timeout of a refresh in the background ends after the response.
-    const timeouts = queries.filter(
-      ({ timesOut, atMs }) => timesOut && atMs + 0.75 * this.schedule.timeoutMs < answeredMs,
-    )
+    // The timeout of a refresh in the background ends after the response. Timers may fire a little early.
+    const elapsedTimeouts = Math.floor((waitedMs + 50) / this.schedule.timeoutMs)
+    const timeouts = Math.min(queries.filter(({ timesOut }) => timesOut).length, elapsedTimeouts)
     const forms = queries.map(({ form }) => form)
     const sent = [...new Set(forms)].sort().map((form) => `${forms.filter((one) => one === form).length} × ${form}`)
-    return `${name.split('.')[0]} name: ${response} after ${timeouts.length} timeouts; sent ${sent.join(' and ') || 'nothing'}`
+    return `${name.split('.')[0]} name: ${response} after ${timeouts} timeouts; sent ${sent.join(' and ') || 'nothing'}`
   }
 }
 
