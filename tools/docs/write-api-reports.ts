@@ -24,6 +24,7 @@ interface Entry {
   readonly name: string
   /** Path of its declarations. */
   readonly types: string
+  readonly isMain: boolean
 }
 
 const entries = publicEntries()
@@ -47,7 +48,7 @@ if (isCheck) {
 }
 console.log(`${entries.length} entries, ${changed.length} ${isCheck ? 'differ' : 'changed'}`)
 
-/** Every entry of every published library. */
+/** Every entry of every published library, except those under `/internal`. */
 function publicEntries(): readonly Entry[] {
   return readdirSync(join(root, 'packages'))
     .sort()
@@ -57,15 +58,15 @@ function publicEntries(): readonly Entry[] {
         readonly exports: { readonly [subpath: string]: { readonly types: string } | string }
       }
       return Object.entries(manifest.exports).flatMap(([subpath, target]): Entry[] => {
-        if (typeof target === 'string') return []
+        if (typeof target === 'string' || subpath.startsWith('./internal')) return []
         const name = `${folder}${subpath.slice(1).replaceAll('/', '.')}`
-        return [{ packageDir, name, types: join(packageDir, target.types) }]
+        return [{ packageDir, name, types: join(packageDir, target.types), isMain: subpath === '.' }]
       })
     })
 }
 
 /** Compares or writes one report; whether it differed. */
-function writeReport({ packageDir, name, types }: Entry): boolean {
+function writeReport({ packageDir, name, types, isMain }: Entry): boolean {
   const silent = { logLevel: 'none' as ExtractorLogLevel }
   const configObject: IConfigFile = {
     projectFolder: packageDir,
@@ -75,8 +76,9 @@ function writeReport({ packageDir, name, types }: Entry): boolean {
       reportFolder,
       reportFileName: `${name}.api.md`,
       reportTempFolder: join(scratch, name),
-      // Programs also depend on the members of a type that is reachable, but not exported.
-      includeForgottenExports: !name.split('.').includes('internal'),
+      // Programs also depend on the members of a type that is reachable, but not exported. Subpaths mostly reach the
+      // same ones, and the check of released names covers the rest.
+      includeForgottenExports: isMain,
     },
     docModel: { enabled: false },
     dtsRollup: { enabled: false },

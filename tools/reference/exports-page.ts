@@ -6,7 +6,7 @@ import { mainExports } from '../typedoc/main-exports.mjs'
 
 /** The page. */
 export function printExportsPage(root: string): string {
-  const reports = readdirSync(join(root, 'docs/api')).filter((file) => !file.includes('.internal.'))
+  const reports = readdirSync(join(root, 'docs/api'))
   const sections = readdirSync(join(root, 'packages'))
     .sort()
     .map((folder) => {
