@@ -74,6 +74,7 @@ async function runCheck([name, meaning, [program, ...args]]) {
     const skipped = /^skipped: (.*)/m.exec(stdout)?.[1]
     counts[skipped === undefined ? 'passed' : 'skipped'] += 1
     console.log(skipped === undefined ? `ok ${name}: ${meaning} (${seconds} s)` : `skipped ${name}: ${skipped}`)
+    for (const [line] of stdout.matchAll(/^new: .*/gm)) console.log(`    ${line}`)
   } else {
     counts.failed += 1
     const output = `${stdout}${stderr}` || error.message

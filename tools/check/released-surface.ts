@@ -1,11 +1,13 @@
 // Fails when something that was released is gone: a subpath, an export or one of its members, a flag, a field of JSON
-// output or a chart value. Needs the bundles. `--record [CHECKOUT]` adds what this or another checkout offers to the record.
+// output or a chart value. It also lists the names that a release would add. Needs the bundles.
+// `--record [CHECKOUT]` adds what this or another checkout offers to the record.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
+import { addedNames } from './added-names.ts'
 import { type Offer, readExports } from './released-exports.ts'
 
 /** Where (an entry point, a command, a chart) → the names that it offers. */
@@ -45,7 +47,11 @@ if (option === '--record') {
   const lost = [...recorded].flatMap(([where, names]) =>
     names.filter((name) => !current.get(where)?.has(name)).map((name) => `${where}: ${name} was released and is gone`),
   )
-  console.log([...lost, `${[...recorded.values()].flat().length} released names, ${lost.length} gone`].join('\n'))
+  const added = [...current].flatMap(([where, offer]) =>
+    addedNames(recorded.get(where) ?? [], offer.names()).map((name) => `new: ${where}: ${name}`),
+  )
+  const summary = `${[...recorded.values()].flat().length} released names, ${lost.length} gone, ${added.length} new`
+  console.log([...added, ...lost, summary].join('\n'))
   process.exitCode = lost.length > 0 || recorded.size === 0 ? 1 : 0
 }
 
