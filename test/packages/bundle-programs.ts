@@ -68,8 +68,8 @@ export async function bundleProgram(
   outfile: string,
 ): Promise<number> {
   const [library = ''] = entry.split('/')
-  const readme = readFileSync(join(import.meta.dirname, '../../packages', library, 'README.md'), 'utf8')
-  const banner = format === 'esm' ? /--banner:js="(.*)"/.exec(readme)?.[1] : undefined
+  const reference = readFileSync(join(import.meta.dirname, `../../docs/reference/${library}.md`), 'utf8')
+  const banner = format === 'esm' ? /--banner:js="(.*)"/.exec(reference)?.[1] : undefined
   await build({
     stdin: { contents, resolveDir: import.meta.dirname },
     bundle: true,

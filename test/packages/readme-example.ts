@@ -4,14 +4,15 @@ import { readFileSync } from 'node:fs'
 import { type CodeBlock, extractCode } from '../../tools/docs/extract-code.ts'
 
 function firstBlock(name: string, heading?: string): CodeBlock {
-  const readme = readFileSync(new URL(`../../packages/${name}/README.md`, import.meta.url), 'utf8')
-  const [block] = extractCode(name, heading === undefined ? readme : (readme.split(`\n## ${heading}\n`)[1] ?? ''))
+  const pages = [`packages/${name}/README.md`, `docs/reference/${name}.md`]
+  const text = pages.map((page) => readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8')).join('\n')
+  const [block] = extractCode(name, heading === undefined ? text : (text.split(`# ${heading}\n`)[1] ?? ''))
   if (block === undefined)
-    throw new Error(`expected an example in the README of ${name}, under ${heading ?? 'any heading'}`)
+    throw new Error(`expected an example in ${pages.join(' or ')}, under ${heading ?? 'any heading'}`)
   return block
 }
 
-/** The first TypeScript example of a package's README, or of one of its sections. */
+/** The first TypeScript example of a package's README, or of a section of that README or its reference page. */
 export function readmeExample(name: string, heading?: string): string {
   return firstBlock(name, heading).code
 }
