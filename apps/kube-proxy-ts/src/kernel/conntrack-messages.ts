@@ -6,10 +6,20 @@ import { getSystemErrorName } from 'node:util'
 import type { TrackedFlow } from '@kubewire/iptables-gen'
 import { type IpFamily, parseIp } from '@kubewire/kube-model'
 import { ConntrackError } from './conntrack.ts'
+import {
+  aligned,
+  encodeAttribute,
+  encodeNestedAttribute,
+  encodeRequests,
+  findAttribute,
+  headerBytes,
+  headerOffsets,
+  NLM_F,
+  NLMSG,
+  notFound,
+  valueOffset,
+} from './netlink-messages.ts'
 
-const NLMSG = { ERROR: 2, DONE: 3 }
-const NLM_F = { REQUEST: 1, DUMP: 0x300 }
-const NLA_F_NESTED = 0x8000
 // Message types: the conntrack subsystem (1) in the high byte, and IPCTNL_MSG_CT_GET or IPCTNL_MSG_CT_DELETE below it.
 const CT = { GET: 0x101, DELETE: 0x102 }
 const CTA = { TUPLE_ORIG: 1, TUPLE_REPLY: 2, ID: 12, ZONE: 18, FILTER: 25 }
@@ -20,15 +30,6 @@ const CTA_FILTER_ORIG_FLAGS = 1
 const CTA_FILTER_FLAG_PROTO_NUM = 8
 const IPPROTO_UDP = 17
 const ENOENT = 2
-const AF_INET = 2
-const AF_INET6 = 10
-// A message starts with struct nlmsghdr. Then comes struct nfgenmsg, or the error code in an ERROR or DONE message.
-const headerBytes = 20
-const headerOffsets = { type: 4, flags: 6, family: 16, errorCode: 16 }
-// An attribute starts with its length and its type, of 16 bits each.
-const attributeHeaderBytes = 4
-const attributeTypeOffset = 2
-const notFound = -1
 
 /**
  * A UDP entry of a conntrack dump. `identifyingAttributes` reads the receive buffer, so it must be called before the
@@ -136,21 +137,6 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
   }
 }
 
-/** Returns the offset of the attribute of the given type between `start` and `end`, or `notFound`. */
-function findAttribute(data: Buffer, start: number, end: number, type: number): number {
-  let offset = start
-  while (offset < end) {
-    if ((data.readUInt16LE(offset + attributeTypeOffset) & ~NLA_F_NESTED) === type) return offset
-    const length = Math.max(data.readUInt16LE(offset), attributeHeaderBytes)
-    offset = aligned(offset + length)
-  }
-  return notFound
-}
-
-function valueOffset(attributeOffset: number): number {
-  return attributeOffset + attributeHeaderBytes
-}
-
 // Caches formatted IPv6 addresses. Formatting is slow, and most entries share a few addresses.
 const ipv6TextByHex = new Map<string, string>()
 const maxCachedAddresses = 4096
@@ -166,36 +152,4 @@ function printAddress(data: Buffer, offset: number, family: IpFamily): string {
     ipv6TextByHex.set(hex, text)
   }
   return text
-}
-
-/** Encodes one message for each payload, which is a latin1 string of attributes. */
-function encodeRequests(type: number, flags: number, family: IpFamily, payloads: readonly string[]): Buffer {
-  const data = Buffer.alloc(payloads.reduce((sum, payload) => sum + headerBytes + payload.length, 0))
-  let offset = 0
-  for (const payload of payloads) {
-    data.writeUInt32LE(headerBytes + payload.length, offset)
-    data.writeUInt16LE(type, offset + headerOffsets.type)
-    data.writeUInt16LE(NLM_F.REQUEST | flags, offset + headerOffsets.flags)
-    data[offset + headerOffsets.family] = family === 4 ? AF_INET : AF_INET6
-    offset += headerBytes + data.write(payload, offset + headerBytes, 'latin1')
-  }
-  return data
-}
-
-function encodeAttribute(type: number, value: Buffer): Buffer {
-  const length = attributeHeaderBytes + value.length
-  const data = Buffer.alloc(aligned(length))
-  data.writeUInt16LE(length, 0)
-  data.writeUInt16LE(type, attributeTypeOffset)
-  value.copy(data, attributeHeaderBytes)
-  return data
-}
-
-function encodeNestedAttribute(type: number, value: Buffer): Buffer {
-  return encodeAttribute(type | NLA_F_NESTED, value)
-}
-
-/** Rounds up to a multiple of four bytes, like NLA_ALIGN. */
-function aligned(offset: number): number {
-  return (offset + 3) & ~3
 }
