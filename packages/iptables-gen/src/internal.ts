@@ -18,6 +18,16 @@ export {
   needsRouteLocalnet,
   planSysctls,
 } from './config/sysctls.ts'
+export {
+  findIncompatibleObjects,
+  findNftDifferences,
+  findUnwantedObjects,
+  type NftDifference,
+  type NftObjectName,
+} from './nftables/diff-listing.ts'
+export { planNftWithoutComment } from './nftables/plan-load.ts'
+export { printNftObjectRemoval, printNftRefill } from './nftables/plan-refill.ts'
+export { nftTableComment } from './nftables/table.ts'
 export { allowsForeignRules, extractChainListings, planAuditTurn } from './plan/audit.ts'
 export type { CleanupScope } from './plan/cleanup.ts'
 export { type CleanupJump, listCleanupChains, listCleanupJumps } from './plan/known-rules.ts'

@@ -18,7 +18,10 @@ import type { NftChain, NftTable } from './table.ts'
  * type or flags of a set or map, differ. The whole table must then be replaced.
  */
 export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChanges | undefined {
-  if (hasIncompatibleDefinition(listed, wanted)) return undefined
+  return findIncompatibleObjects(listed, wanted).length > 0 ? undefined : diffContents(listed, wanted)
+}
+
+function diffContents(listed: ListedTable, wanted: NftTable): NftChanges {
   const { family } = wanted
   const changedChains = [...wanted.chains.values()].filter(
     (chain) => !isEqualList(listed.chains[chain.name], printListedChain(chain, family)),
@@ -62,18 +65,45 @@ export interface NftFault {
   readonly mayBeSpelling: boolean
 }
 
+/** A difference, with both versions of a chain or definition whose text differs. Otherwise the texts are empty. */
+export interface NftDifference extends NftFault {
+  readonly listedText: string
+  readonly wantedText: string
+}
+
+/** Identifies a chain, set or map of the table. */
+export interface NftObjectName {
+  readonly kind: 'chain' | 'set' | 'map'
+  readonly name: string
+}
+
 /** Returns the differences between the kernel's listing and `wanted`. Pass `undefined` if the table does not exist. */
 export function auditNftListing(listed: ListedTable | undefined, wanted: NftTable): readonly NftFault[] {
+  if (listed !== undefined && findIncompatibleObjects(listed, wanted).length > 0)
+    return [{ what: 'a chain, set or map has a different type', mayBeSpelling: true }]
+  return findNftDifferences(listed, wanted).map(({ what, mayBeSpelling }) => ({ what, mayBeSpelling }))
+}
+
+/** Like `auditNftListing`, but an object of a different type does not hide the other differences. */
+export function findNftDifferences(listed: ListedTable | undefined, wanted: NftTable): readonly NftDifference[] {
   // A missing or unexpected table, chain, set or map is certainly a difference. Anything else may be nft's formatting.
-  const certainDifference = (what: string): NftFault => ({ what, mayBeSpelling: false })
-  const textualDifference = (what: string): NftFault => ({ what, mayBeSpelling: true })
+  const textualDifference = (what: string, listedText = '', wantedText = ''): NftDifference => ({
+    what,
+    mayBeSpelling: true,
+    listedText,
+    wantedText,
+  })
+  const certainDifference = (what: string): NftDifference => ({ ...textualDifference(what), mayBeSpelling: false })
   if (listed === undefined) return [certainDifference('the table is missing')]
-  const changes = diffNftListing(listed, wanted)
-  if (changes === undefined) return [textualDifference('a chain, set or map has a different type')]
-  const differences: NftFault[] = []
-  for (const { chain, isNew } of changes.chains) {
-    if (isNew) differences.push(certainDifference(`chain ${chain.name} is missing`))
-    else differences.push(textualDifference(`chain ${chain.name} has different rules`))
+  const changes = diffContents(listed, wanted)
+  const differences = findIncompatibleObjects(listed, wanted).map(({ kind, name }) =>
+    textualDifference(`${kind} ${name} has a different type`),
+  )
+  for (const { chain } of changes.chains) {
+    const listedText = listed.chains[chain.name]?.join('\n')
+    const wantedText = printListedChain(chain, wanted.family).join('\n')
+    if (listedText === undefined) differences.push(certainDifference(`chain ${chain.name} is missing`))
+    else differences.push(textualDifference(`chain ${chain.name} has different rules`, listedText, wantedText))
   }
   for (const { container, gone, added } of changes.elements) {
     const { kind, name } = container
@@ -83,13 +113,28 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   // This list also has intact sets and maps, if a changed chain refers to them.
   for (const container of changes.containers) {
     const installed = findListedSetOrMap(listed, container)
+    const { timeout } = printListedDefinition(container, wanted.family)
     if (installed === undefined) differences.push(certainDifference(`${container.kind} ${container.name} is missing`))
-    else if (container.kind === 'set' && installed.timeout !== printListedDefinition(container, wanted.family).timeout)
-      differences.push(textualDifference(`set ${container.name} has a different timeout`))
+    else if (container.kind === 'set' && installed.timeout !== timeout)
+      differences.push(textualDifference(`set ${container.name} has a different timeout`, installed.timeout, timeout))
   }
-  for (const name of [...changes.removedChains, ...changes.removedSets, ...(changes.removedMaps ?? [])])
+  for (const { name } of findUnwantedObjects(listed, wanted))
     differences.push(certainDifference(`${name} is unexpected`))
   return differences
+}
+
+/** Returns the listed chains, sets and maps that `wanted` lacks. */
+export function findUnwantedObjects(listed: ListedTable, wanted: NftTable): readonly NftObjectName[] {
+  const containers = setsAndMapsOf(wanted)
+  const unwanted = (kind: NftObjectName['kind'], byName: object, wantedByName: ReadonlyMap<string, unknown>) =>
+    Object.keys(byName)
+      .filter((name) => !wantedByName.has(name))
+      .map((name) => ({ kind, name }))
+  return [
+    ...unwanted('chain', listed.chains, wanted.chains),
+    ...unwanted('set', listed.sets, containers),
+    ...unwanted('map', listed.maps, containers),
+  ]
 }
 
 /**
@@ -100,10 +145,8 @@ export function diffFromNothing({ frame: sharedPart, lots: partsOfPorts }: Built
   return { ...diffNftTables(undefined, sharedPart), fresh: partsOfPorts }
 }
 
-/**
- * Reports whether a chain, set or map exists with a definition (hook, type or flags) that cannot be changed in place.
- */
-function hasIncompatibleDefinition(listed: ListedTable, wanted: NftTable): boolean {
+/** Returns the listed chains, sets and maps whose definition (hook, type or flags) cannot be changed in place. */
+export function findIncompatibleObjects(listed: ListedTable, wanted: NftTable): readonly NftObjectName[] {
   const { family } = wanted
   const hasDifferentHook = (chain: NftChain): boolean => {
     const lines = listed.chains[chain.name]
@@ -118,9 +161,12 @@ function hasIncompatibleDefinition(listed: ListedTable, wanted: NftTable): boole
     const { type, flags } = printListedDefinition(container, family)
     return installed.type !== type || installed.flags !== flags
   }
-  return (
-    [...wanted.chains.values()].some(hasDifferentHook) || [...setsAndMapsOf(wanted).values()].some(hasDifferentType)
-  )
+  const chains = [...wanted.chains.values()].filter(hasDifferentHook)
+  const containers = [...setsAndMapsOf(wanted).values()].filter(hasDifferentType)
+  return [
+    ...chains.map(({ name }): NftObjectName => ({ kind: 'chain', name })),
+    ...containers.map(({ name }): NftObjectName => ({ kind: name in listed.sets ? 'set' : 'map', name })),
+  ]
 }
 
 function isHookDeclaration(line: string | undefined): boolean {

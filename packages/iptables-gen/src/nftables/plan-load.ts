@@ -49,11 +49,25 @@ export interface NftPlanOptions {
  * differs and `replaces` is not set.
  */
 export function planNft(changes: NftChanges, options: NftPlanOptions): readonly NftStep[] {
+  const { replaces = false } = options
+  const createsTable = changes.isNewTable || replaces
+  return planTransactions(changes, options, createsTable ? createCommandPrinter(options).createTable({ replaces }) : '')
+}
+
+/** Like `planNft`, for a caller that gives a new table its comment in another way. */
+export function planNftWithoutComment(
+  changes: NftChanges,
+  options: Omit<NftPlanOptions, 'replaces'>,
+): readonly NftStep[] {
+  return planTransactions(changes, options, changes.isNewTable ? createCommandPrinter(options).ensureTable() : '')
+}
+
+/** @param tableCommands - the start of the first transaction */
+function planTransactions(changes: NftChanges, options: NftPlanOptions, tableCommands: string): readonly NftStep[] {
   const { fresh: newPortGenerators, isNewTable } = changes
   const { replaces = false, keepsChains = false } = options
   const { batchPorts = options.takesRulesInChains ? 500 : 2500 } = options
   const printer = createCommandPrinter(options)
-  const tableCommands = isNewTable || replaces ? printer.createTable({ replaces }) : ''
   if (tableCommands === '' && isEmpty(changes)) return []
   // If the new chains do not fit into one batch, they are created before the final transaction.
   const createsChainsEarly = !replaces && newPortGenerators.length > batchPorts
@@ -127,7 +141,11 @@ function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])
 
 // Prints the final transaction. Sets, maps and chains are declared first, because rules and elements may refer to any
 // of them.
-function printFinalTransaction(changes: NftChanges, printer: NftCommandPrinter, { keepsChains = false } = {}): string {
+export function printFinalTransaction(
+  changes: NftChanges,
+  printer: NftCommandPrinter,
+  { keepsChains = false }: Pick<NftPlanOptions, 'keepsChains'> = {},
+): string {
   const {
     fresh: newPortGenerators,
     containers,

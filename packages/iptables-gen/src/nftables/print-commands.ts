@@ -3,12 +3,19 @@
 
 import { isEndpointMap, type NftChainsAndSets, type NftSetOrMap } from './changes.ts'
 import { printNftRule, printSetOrMapType } from './print-rule.ts'
-import { type NftChain, type NftTable, nftTableName } from './table.ts'
+import { type NftChain, type NftTable, nftTableComment, nftTableName } from './table.ts'
 
 /** Each function returns nft commands that end in a newline, or an empty string if there is nothing to do. */
 export interface NftCommandPrinter {
   /** With `replaces`, an existing table is deleted first. */
   createTable(options: { readonly replaces: boolean }): string
+  /** Creates the table without its comment. For a table with a body, nft first reads every chain of the node. */
+  ensureTable(): string
+  /** Deletes the rules of every chain. */
+  flushTable(): string
+  flushSetOrMap(container: NftSetOrMap): string
+  /** Gives a base chain the default policy, which declaring an existing chain does not. */
+  resetPolicy(name: string): string
   /** Declares a set or map without its elements. */
   declareSetOrMap(container: NftSetOrMap): string
   /** Declares a chain without its rules. */
@@ -65,8 +72,12 @@ export function createCommandPrinter({ family, takesRulesInChains }: NftCommandO
     createTable: ({ replaces }: { readonly replaces: boolean }): string => {
       // Adding the table first makes the deletion succeed even if the table does not exist.
       const deletion = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
-      return `${deletion}add table ${table} { comment "rules for kube-proxy"; }\n`
+      return `${deletion}add table ${table} { comment "${nftTableComment}"; }\n`
     },
+    ensureTable: () => `add table ${table}\n`,
+    flushTable: () => `flush table ${table}\n`,
+    flushSetOrMap: ({ kind, name }) => `flush ${kind} ${table} ${name}\n`,
+    resetPolicy: (name) => `add chain ${table} ${name} { policy accept; }\n`,
     declareSetOrMap,
     declareChain,
     addRules,

@@ -143,3 +143,6 @@ export interface NftTable {
 
 /** The name of the nftables table, in both IP families. */
 export const nftTableName = 'kube-proxy'
+
+/** The comment that kube-proxy gives the table. */
+export const nftTableComment = 'rules for kube-proxy'
