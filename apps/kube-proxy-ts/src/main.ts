@@ -22,6 +22,7 @@ import { cleanUpEverything } from './kernel/cleanup.ts'
 import { mayLeaveActiveRules, toCleanupFailures } from './kernel/cleanup-table.ts'
 import { createCommitMonitor } from './kernel/commit-monitor.ts'
 import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
+import { openNftNetlink } from './kernel/nft-netlink.ts'
 import { writeSysctls } from './kernel/platform.ts'
 import { routeLocalnetSysctl, writeSysctl } from './kernel/sysctls.ts'
 import { kubernetesVersion } from './kubernetes-version.ts'
@@ -96,9 +97,10 @@ async function initializeNode(configuration: ProxyConfiguration, log: Log): Prom
 }
 
 async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<number> {
+  const monitor = createCommitMonitor(log)
   // Whatever could not be removed, with the reason. `toCleanupFailures` turns an exception into such an entry.
   const failures = [
-    ...(await cleanUpEverything(createCommitMonitor(log)).catch(toCleanupFailures)),
+    ...(await cleanUpEverything({ monitor, netlink: openNftNetlink(monitor) }).catch(toCleanupFailures)),
     ...(await cleanUpIpvs(configuration)),
   ]
   for (const { reason, isUnreferenced } of failures)

@@ -6,12 +6,12 @@ import { type CleanupScope, listCleanupChains, listCleanupJumps } from '@kubewir
 import { keepIfAbandoned } from './commit-monitor.ts'
 import type { Iptables, IptablesVariant } from './iptables.ts'
 import { IptablesError } from './iptables-errors.ts'
-import { isMissingLegacyTable, readTable } from './read-table.ts'
+import { isMissingLegacyTable, readTable, type TableReadResult } from './read-table.ts'
 
 /** Rules or other state that a cleanup failed to remove. */
 export interface CleanupFailure {
   readonly reason: string
-  /** True if only chains remain and the jumps to them are gone, so that they match no packets. */
+  /** True if only chains remain that have no rules or no jumps to them, so that they match no packets. */
   readonly isUnreferenced?: boolean
   /** True if the table's read was abandoned, so that a later attempt may remove more. */
   readonly isAbandoned?: boolean
@@ -28,6 +28,8 @@ interface TableCleanup {
   readonly table: string
   /** `all` removes every chain of the proxy. `obsolete` removes only those of IPVS and userspace mode. */
   readonly scope: CleanupScope
+  /** The result of reading the table, if the caller has it already. */
+  readonly readResult?: TableReadResult | undefined
 }
 
 /** Converts an error thrown by a cleanup into a list with one failure. */
@@ -51,7 +53,7 @@ export async function cleanUpTable(
   const { iptables, variant, table, scope } = cleanup
   try {
     if (await isMissingLegacyTable(iptables.family, variant, table)) return []
-    const readResult = await readTable(iptables, table)
+    const readResult = cleanup.readResult ?? (await readTable(iptables, table))
     if (readResult.kind === 'absent') return []
     if (readResult.kind === 'unreadable') {
       const failures = await cleanUpUnreadable(cleanup, readResult.reason, onRulesListed)

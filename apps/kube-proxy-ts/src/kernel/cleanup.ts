@@ -16,12 +16,21 @@
 import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
 import type { CleanupScope } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
+import { removeManyServiceChains } from './cleanup-service-chains.ts'
 import { type CleanupFailure, cleanUpTable, type RuleListingListener, toCleanupFailures } from './cleanup-table.ts'
-import { AbandonedReadError, type CommitMonitor, keepIfAbandoned, noCommitMonitor } from './commit-monitor.ts'
+import { AbandonedReadError, type CommitMonitor, noCommitMonitor } from './commit-monitor.ts'
 import { createIptables, type Iptables, type IptablesVariant, isVariantInstalled } from './iptables.ts'
 import { createNft } from './nft.ts'
+import type { NftNetlink } from './nft-netlink.ts'
 import type { UsableFamily } from './platform.ts'
+import { readTable, type TableReadResult } from './read-table.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
+
+/** The node's nftables state, as far as this process can follow and change it without running a program. */
+export interface NftablesAccess {
+  readonly monitor?: CommitMonitor
+  readonly netlink?: NftNetlink | undefined
+}
 
 /**
  * Removes the proxy's jumps and chains from the tables of one IP family and iptables variant (legacy or nft). Returns
@@ -35,12 +44,23 @@ export async function cleanUpIptables(
   variant: IptablesVariant,
   scope: CleanupScope,
   onRulesListed?: RuleListingListener,
+  netlink?: NftNetlink,
 ): Promise<readonly CleanupFailure[]> {
-  const cleanUp = (table: string) => cleanUpTable({ iptables, variant, table, scope }, onRulesListed)
+  // iptables-nft-save loads the rules of every table, so the many chains of a large nat table are removed first.
+  let nat = variant === 'nft' && scope === 'all' ? await readTable(iptables, 'nat') : undefined
+  const failures: CleanupFailure[] = []
+  try {
+    if (nat !== undefined && (await removeManyServiceChains(iptables, nat, netlink, onRulesListed))) nat = undefined
+  } catch (error) {
+    failures.push(...toCleanupFailures(error))
+    nat = undefined
+  }
+  const cleanUp = (table: string, readResult?: TableReadResult) =>
+    cleanUpTable({ iptables, variant, table, scope, readResult }, onRulesListed)
   const [filter, mangle] = await Promise.all([cleanUp('filter'), cleanUp('mangle')])
   // Clean up nat last. Its chains show that IPVS or userspace mode has run, so while they remain, the next start
   // repeats an interrupted cleanup.
-  return [...filter, ...mangle, ...(await cleanUp('nat'))]
+  return [...failures, ...filter, ...mangle, ...(await cleanUp('nat', nat))]
 }
 
 /** Reports whether the output of iptables-save for the nat table has chains of IPVS or userspace mode. */
@@ -58,32 +78,36 @@ async function cleanUpObsoleteChains(iptables: Iptables, variant: IptablesVarian
   return []
 }
 
-/** Removes the table of nftables mode. Does nothing if nft is not installed. */
+/** Removes the table of nftables mode. Does nothing if neither netlink nor nft is available. */
 export async function cleanUpNftables(
   family: IpFamily,
   onRulesListed?: RuleListingListener,
-  monitor: CommitMonitor = noCommitMonitor,
+  access: NftablesAccess = {},
 ): Promise<readonly CleanupFailure[]> {
-  const nft = createNft(undefined, { monitor })
-  const hasTable = await nft.hasTable(family).catch(keepIfAbandoned)
-  if (hasTable === false) return []
+  const nft = createNft(undefined, access)
+  if (!(await nft.hasTable(family))) return []
   // Delete the table even if it cannot be listed.
-  if (hasTable instanceof AbandonedReadError) onRulesListed?.('')
-  else onRulesListed?.((await nft.listTable(family).catch(() => undefined)) ?? '')
-  return nft.deleteTable(family).then(() => [], toCleanupFailures)
+  onRulesListed?.((await nft.listTable(family).catch(() => undefined)) ?? '')
+  try {
+    await nft.deleteTable(family)
+    return []
+  } catch (error) {
+    if (!(error instanceof AbandonedReadError)) return toCleanupFailures(error)
+    return [{ reason: error.message, isUnreferenced: true, isAbandoned: true }]
+  }
 }
 
 /** Removes the proxy's rules from both iptables-nft and iptables-legacy. */
 async function cleanUpBothVariants(
   family: IpFamily,
-  monitor: CommitMonitor,
+  { monitor = noCommitMonitor, netlink }: NftablesAccess,
   onRulesListed?: RuleListingListener,
 ): Promise<readonly CleanupFailure[]> {
   const failures: CleanupFailure[] = []
-  for (const variant of ['nft', 'legacy'] as const)
-    failures.push(
-      ...(await cleanUpIptables(await findIptablesForVariant(family, variant, monitor), variant, 'all', onRulesListed)),
-    )
+  for (const variant of ['nft', 'legacy'] as const) {
+    const iptables = await findIptablesForVariant(family, variant, monitor)
+    failures.push(...(await cleanUpIptables(iptables, variant, 'all', onRulesListed, netlink)))
+  }
   return failures
 }
 
@@ -115,12 +139,18 @@ export async function cleanUpOtherModes(
   onRulesListed: RuleListingListener,
   mayHaveObsoleteChains = true,
 ): Promise<readonly CleanupFailure[]> {
-  const { family, monitor } = activeFamily
-  if (activeFamily.kind === 'nftables') return cleanUpBothVariants(family, monitor, onRulesListed)
+  const { family, monitor, netlink } = activeFamily
+  if (activeFamily.kind === 'nftables') return cleanUpBothVariants(family, activeFamily, onRulesListed)
   const otherVariant = activeFamily.variant === 'nft' ? 'legacy' : 'nft'
   return [
-    ...(await cleanUpNftables(family, onRulesListed, monitor)),
-    ...(await cleanUpIptables(createIptables(family, otherVariant, monitor), otherVariant, 'all', onRulesListed)),
+    ...(await cleanUpNftables(family, onRulesListed, activeFamily)),
+    ...(await cleanUpIptables(
+      createIptables(family, otherVariant, monitor),
+      otherVariant,
+      'all',
+      onRulesListed,
+      netlink,
+    )),
     ...(mayHaveObsoleteChains
       ? await cleanUpObsoleteChains(activeFamily.iptables, activeFamily.variant).catch(toCleanupFailures)
       : []),
@@ -128,12 +158,9 @@ export async function cleanUpOtherModes(
 }
 
 /** Removes the iptables and nftables rules of every mode, variant and IP family, for `--cleanup`. */
-export async function cleanUpEverything(monitor: CommitMonitor = noCommitMonitor): Promise<readonly CleanupFailure[]> {
+export async function cleanUpEverything(access: NftablesAccess = {}): Promise<readonly CleanupFailure[]> {
   const failures: CleanupFailure[] = []
   for (const family of [4, 6] as const)
-    failures.push(
-      ...(await cleanUpBothVariants(family, monitor)),
-      ...(await cleanUpNftables(family, undefined, monitor)),
-    )
+    failures.push(...(await cleanUpBothVariants(family, access)), ...(await cleanUpNftables(family, undefined, access)))
   return failures
 }

@@ -23,8 +23,8 @@ export interface CommitMonitor {
   write<T>(command: () => Promise<T>, countCommits: (result: T) => number): Promise<T>
   /** Runs a listing. If that keeps restarting, aborts it and throws `AbandonedReadError`. */
   read<T>(commandLine: string, command: (signal: AbortSignal) => Promise<T>): Promise<T>
-  /** Runs a sync. If the generation is unknown, reads have a deadline meanwhile. */
-  sync<T>(task: () => Promise<T>): Promise<T>
+  /** Runs a sync or a cleanup. If the generation is unknown, reads have a deadline meanwhile. */
+  sync<T>(task: () => Promise<T>, kind?: 'sync' | 'cleanup'): Promise<T>
 }
 
 /** Only runs the commands. iptables-legacy has no generation, and never restarts a listing. */
@@ -49,7 +49,7 @@ export function createCommitMonitor(
   clock: Clock = systemClock,
   readGeneration: () => number | undefined = createGenerationReader(),
 ): CommitMonitor {
-  const runningSyncs = new Set<{ readonly startMs: number }>()
+  const runningSyncs = new Set<{ readonly startMs: number; readonly kind: string }>()
   let lastAbandonedMs = Number.NEGATIVE_INFINITY
   /** Resolves to the reason for abandoning a read that starts now, or to `undefined` once it has ended. */
   const watchRead = async (ended: AbortSignal): Promise<string | undefined> => {
@@ -64,7 +64,7 @@ export function createCommitMonitor(
       if (generation === undefined) {
         const [oldestSync] = runningSyncs
         if (oldestSync !== undefined && clock.nowMs() - Math.max(startMs, oldestSync.startMs) >= deadlineMs)
-          return `a sync has waited for ${deadlineMs / 1000} s`
+          return `a ${oldestSync.kind} has waited for ${deadlineMs / 1000} s`
       } else if (generation !== previous) {
         restarts += 1
         if (restarts >= maxRestarts && clock.nowMs() - startMs >= graceMs) return 'nftables commits keep restarting it'
@@ -84,8 +84,8 @@ export function createCommitMonitor(
       lastAbandonedMs = clock.nowMs()
       throw new AbandonedReadError(`${commandLine} was abandoned, because ${reason}`)
     },
-    sync(task) {
-      const sync = { startMs: clock.nowMs() }
+    sync(task, kind = 'sync') {
+      const sync = { startMs: clock.nowMs(), kind }
       runningSyncs.add(sync)
       return task().finally(() => runningSyncs.delete(sync))
     },

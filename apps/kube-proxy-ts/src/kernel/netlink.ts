@@ -1,4 +1,4 @@
-// Opens NETLINK_NETFILTER sockets, for conntrack entries and the nftables generation. Node.js has no netlink
+// Opens NETLINK_NETFILTER sockets, for conntrack entries and nftables. Node.js has no netlink
 // API, so this file calls libc through koffi, an optional npm package for calling C functions.
 //
 // The kernel handles a request during `send`, and produces the next part of a table dump during `recv`. A non-blocking
@@ -10,6 +10,8 @@ import { getSystemErrorName } from 'node:util'
 /** An open, non-blocking netlink socket. */
 export interface NetlinkSocket {
   send(messages: Buffer): void
+  /** Like `send`, on another thread. An nftables transaction blocks until those of other programs have ended. */
+  sendInBackground(messages: Buffer): Promise<void>
   /** Returns the next datagram, or `undefined` if there is none. The next call overwrites the buffer. */
   receive(): Buffer | undefined
   close(): void
@@ -25,8 +27,14 @@ const EAGAIN = 11
 // The receive buffer size. The kernel returns at most 32 KiB of a dump per datagram.
 const datagramBytes = 64 * 1024
 
+interface KoffiFunction {
+  (...args: readonly unknown[]): number
+  /** Calls the function on another thread. The last argument is a callback. */
+  async(...args: readonly unknown[]): void
+}
+
 interface Koffi {
-  load(path: null): { func(definition: string): (...args: readonly unknown[]) => number }
+  load(path: null): { func(definition: string): KoffiFunction }
   errno(): number
 }
 
@@ -42,9 +50,10 @@ export function loadNetlink(): () => NetlinkSocket {
   const send = libc.func('long send(int, void *, size_t, int)')
   const recv = libc.func('long recv(int, void *, size_t, int)')
   const close = libc.func('int close(int)')
+  // `getSystemErrorName` expects a negative error number.
+  const errnoError = (call: string): Error => new Error(`netlink ${call} failed: ${getSystemErrorName(-koffi.errno())}`)
   const throwOnErrno = (call: string, result: number): number => {
-    // `getSystemErrorName` expects a negative error number.
-    if (result < 0) throw new Error(`netlink ${call} failed: ${getSystemErrorName(-koffi.errno())}`)
+    if (result < 0) throw errnoError(call)
     return result
   }
   return () => {
@@ -52,6 +61,13 @@ export function loadNetlink(): () => NetlinkSocket {
     const buffer = Buffer.allocUnsafeSlow(datagramBytes)
     return {
       send: (messages) => void throwOnErrno('send', send(fd, messages, messages.length, 0)),
+      sendInBackground: (messages) =>
+        new Promise((resolve, reject) => {
+          send.async(fd, messages, messages.length, 0, (error: unknown, result: number) => {
+            if (error || result < 0) reject(error || errnoError('send'))
+            else resolve()
+          })
+        }),
       receive() {
         const length = recv(fd, buffer, buffer.length, 0)
         return length < 0 && koffi.errno() === EAGAIN ? undefined : buffer.subarray(0, throwOnErrno('recv', length))

@@ -1,15 +1,20 @@
 // Runs the `nft` program to load transactions, and to list and delete the proxy's table. The nftables backend and the
 // cleanup code use this wrapper, which knows nothing about Services.
+//
+// Before a listing, any deletion, or `add table` with a body, nft reads every chain of the node, and starts again after
+// any commit. So the table itself is found, created and deleted through netlink where that is available.
 
 import type { CommandResult, Log } from '@kubewire/daemon-kit'
 import { nftTableName } from '@kubewire/iptables-gen'
+import { nftTableComment } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type CommitMonitor, noCommitMonitor } from './commit-monitor.ts'
+import type { NftNetlink } from './nft-netlink.ts'
 import { createFallbackRunner, fallbackProgram, NftError } from './nft-runner.ts'
 import { canLoadInSession, startNftSession } from './nft-session.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
-/** The nft commands that the proxy uses. `hasTable` and `listTable` may throw `AbandonedReadError`. */
+/** The nft commands that the proxy uses. `deleteTable` and `listTable` may throw `AbandonedReadError`. */
 export interface Nft {
   /**
    * Loads `text` as one transaction once `previousLoad` has resolved. The nft process starts immediately, but its input
@@ -18,7 +23,12 @@ export interface Nft {
   load(text: string, previousLoad?: Promise<void>): Promise<void>
   /** Reports whether the proxy's table exists. Also false if nft is not installed or not supported. */
   hasTable(family: IpFamily): Promise<boolean>
-  /** Deletes the proxy's table. A missing table is not an error. */
+  /**
+   * Creates the proxy's table with its comment, unless it exists. Without netlink it may give up, so the next
+   * transaction must add the table too.
+   */
+  createTable(family: IpFamily): Promise<void>
+  /** Deletes the proxy's table. A missing table is not an error. If the deletion is abandoned, the table has no rules. */
   deleteTable(family: IpFamily): Promise<void>
   /**
    * Returns the output of `nft list table` without counter values (`-s`) and with numeric chain priorities (`-y`), or
@@ -31,16 +41,22 @@ export interface Nft {
   supportsInlineRules(family: IpFamily): Promise<boolean>
 }
 
+interface NftOptions {
+  readonly usesSession?: boolean
+  readonly monitor?: CommitMonitor
+  readonly netlink?: NftNetlink | undefined
+}
+
+/** A table without its comment works as well, so a sync waits only this long for nft to create one with it. */
+const commentLimitMs = 2000
+
 /**
  * Creates a wrapper that runs one command at a time. With `usesSession`, small transactions that change only sets and
  * maps go to a "session", a long-lived `nft --interactive` process.
  */
 export function createNft(
   log?: Log,
-  {
-    usesSession = false,
-    monitor = noCommitMonitor,
-  }: { readonly usesSession?: boolean; readonly monitor?: CommitMonitor } = {},
+  { usesSession = false, monitor = noCommitMonitor, netlink }: NftOptions = {},
 ): Nft {
   let loadInSession = usesSession ? startNftSession('nft') : undefined
   // If `nft` crashes, the runner switches to a newer nft, and the session must switch too.
@@ -68,9 +84,18 @@ export function createNft(
   }
   const runQueued = (args: readonly string[], input = ''): Promise<CommandResult> =>
     enqueue(() => runNft(args, { input }))
-  const runListing = (args: readonly string[]): Promise<CommandResult> =>
+  const runAbandonable = (args: readonly string[]): Promise<CommandResult> =>
     enqueue(() => monitor.read(`nft ${args.join(' ')}`, (signal) => runNft(args, { signal })))
   const tableArgs = (family: IpFamily): readonly string[] => ['table', family === 4 ? 'ip' : 'ip6', nftTableName]
+  /** Resolves to `undefined` if nft fails for another reason than a missing table. */
+  const findTable = async (family: IpFamily): Promise<boolean | undefined> => {
+    if (netlink !== undefined) return netlink.hasTable(family, nftTableName)
+    // For this dry run, nft reads only the names of the tables.
+    const [, ...table] = tableArgs(family)
+    const result = await runQueued(['-c', 'add', 'chain', ...table, 'probe']).catch(throwIfInconclusive)
+    if (result?.exitCode === 0) return true
+    return result !== undefined && isTableMissing(result.stderr) ? false : undefined
+  }
   return {
     load(text, previousLoad) {
       const next = monitor.write(
@@ -81,21 +106,24 @@ export function createNft(
       queueTail = Promise.allSettled([queueTail, next]).then(() => undefined)
       return next
     },
-    async hasTable(family) {
-      // `-t` omits the elements of sets. A temporary failure is rethrown, and any other, such as a missing nft, gives
-      // `undefined`.
-      const result = await runListing(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive)
-      return result?.exitCode === 0
+    hasTable: async (family) => (await findTable(family)) === true,
+    async createTable(family) {
+      if (netlink !== undefined) return netlink.createTable(family, nftTableName, nftTableComment)
+      const args = ['add', ...tableArgs(family), `{ comment "${nftTableComment}"; }`]
+      // The next transaction reports any failure that matters.
+      await enqueue(() => runNft(args, { signal: AbortSignal.timeout(commentLimitMs) })).catch(() => {})
     },
     async deleteTable(family) {
-      const { exitCode, stderr } = await monitor.write(
-        () => runQueued(['delete', ...tableArgs(family)]),
-        (result) => (result.exitCode === 0 ? 1 : 0),
-      )
+      if (netlink !== undefined) return netlink.deleteTable(family, nftTableName)
+      // A flush reads nothing, so it makes the rules inactive even if the deletion is abandoned.
+      const flushed = await runQueued(['flush', ...tableArgs(family)])
+      const { exitCode, stderr } =
+        flushed.exitCode === 0 ? await runAbandonable(['delete', ...tableArgs(family)]) : flushed
       if (exitCode !== 0 && !isTableMissing(stderr)) throw exitError('nft delete table', exitCode, stderr)
     },
     async listTable(family) {
-      const { exitCode, stdout, stderr } = await runListing(['-s', '-y', 'list', ...tableArgs(family)])
+      if ((await findTable(family)) === false) return undefined
+      const { exitCode, stdout, stderr } = await runAbandonable(['-s', '-y', 'list', ...tableArgs(family)])
       if (exitCode === 0) return stdout
       if (isTableMissing(stderr)) return undefined
       throw exitError('nft list table', exitCode, stderr)

@@ -19,6 +19,7 @@ import { createIptables, type Iptables } from './iptables.ts'
 import { isLockError } from './iptables-errors.ts'
 import { detectKubeletVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
+import { type NftNetlink, openNftNetlink } from './nft-netlink.ts'
 import { checkIptablesVersion, checkNftablesVersions } from './supported-versions.ts'
 import { readSysctl, writeSysctl } from './sysctls.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
@@ -30,6 +31,7 @@ export type UsableFamily =
       readonly family: IpFamily
       readonly iptables: Iptables
       readonly monitor: CommitMonitor
+      readonly netlink: NftNetlink | undefined
       readonly variant: 'nft' | 'legacy'
       /** Whether one iptables-restore process can be reused for several transactions. */
       readonly reusesRestoreProcess: boolean
@@ -39,6 +41,7 @@ export type UsableFamily =
       readonly family: IpFamily
       readonly nft: Nft
       readonly monitor: CommitMonitor
+      readonly netlink: NftNetlink | undefined
       /** Whether this nft version accepts rules inside `add chain { … }`. */
       readonly supportsInlineRules: boolean
       /** Whether the kernel can delete a chain in the transaction that removes its last reference. */
@@ -112,6 +115,7 @@ async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]
   const families = await detectKernelFamilies()
   const kubeletVariant = await detectKubeletVariant(families)
   const monitor = createCommitMonitor(log)
+  const netlink = openNftNetlink(monitor)
   for (const family of families) {
     const iptables = createIptables(family, kubeletVariant, monitor)
     try {
@@ -133,7 +137,7 @@ async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]
         backend: variant,
         kubeletHint: kubeletVariant ?? 'none',
       })
-      usable.push({ kind: 'iptables', family, iptables, monitor, variant, reusesRestoreProcess })
+      usable.push({ kind: 'iptables', family, iptables, monitor, netlink, variant, reusesRestoreProcess })
     } catch (error) {
       // A temporary failure does not show that the family is unsupported, so it is rethrown.
       throwIfInconclusive(error)
@@ -148,8 +152,9 @@ async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]
 
 async function detectNftablesFamilies(log: Log, layout: NftLayout): Promise<readonly UsableFamily[]> {
   const monitor = createCommitMonitor(log)
+  const netlink = openNftNetlink(monitor)
   // The `flat` layout keeps endpoints in sets and maps, so its small updates can go to a long-lived nft process.
-  const nft = createNft(log, { usesSession: layout === 'flat', monitor })
+  const nft = createNft(log, { usesSession: layout === 'flat', monitor, netlink })
   const nftVersion = (await nft.version()).join('.')
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
   // This throws if nft is too old, or if the kernel is and its check is not skipped.
@@ -168,6 +173,7 @@ async function detectNftablesFamilies(log: Log, layout: NftLayout): Promise<read
     family,
     nft,
     monitor,
+    netlink,
     supportsInlineRules,
     canDeleteChainsImmediately,
   }))

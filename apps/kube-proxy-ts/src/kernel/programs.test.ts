@@ -8,6 +8,7 @@ import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { findRestartObstacles } from '../startup/restart-obstacles.ts'
 import { cleanUpEverything, cleanUpNftables, cleanUpOtherModes, listsObsoleteChains } from './cleanup.ts'
+import { AbandonedReadError } from './commit-monitor.ts'
 import { createConntrackProgram } from './conntrack-program.ts'
 import { createIptables, unprintableChain } from './iptables.ts'
 import { detectKubeletVariant } from './iptables-variant.ts'
@@ -212,7 +213,7 @@ describe('the cleanup', () => {
     const calls = install({
       ...variant('iptables-nft'),
       iptables: failing(4, 'busy'),
-      nft: `case "$*" in *list*) ;; *) ${failing(1, 'busy')};; esac`,
+      nft: `case "$*" in -c*|*list*) ;; *) ${failing(1, 'busy')};; esac`,
     })
     const busy = { reason: expect.stringContaining('busy') }
     const used = { kind: 'iptables', variant: 'legacy', family: 4, iptables: createIptables(4) }
@@ -359,10 +360,19 @@ it.each([
 })
 
 it('removes a table that nft cannot list', async () => {
-  const calls = install({ nft: 'case "$1" in -t|delete) ;; *) kill -KILL $$;; esac' })
+  const calls = install({ nft: 'case "$1" in -c|flush|delete) ;; *) kill -KILL $$;; esac' })
   const onListed = vi.fn()
   expect([await cleanUpNftables(4, onListed), onListed.mock.calls]).toEqual([[], [['']]])
   expect(calls()).toContain('nft delete table ip ')
+})
+
+it('flushes a table whose deletion is abandoned, and reports it as inactive', async () => {
+  const calls = install({ nft: '' })
+  const monitor = { read: () => Promise.reject(new AbandonedReadError('restarted')) }
+  expect(await cleanUpNftables(4, undefined, { monitor })).toEqual([
+    { reason: 'restarted', isUnreferenced: true, isAbandoned: true },
+  ])
+  expect(calls()).toContain('nft flush table ip ')
 })
 
 it('reports no leftovers on a node without the programs of the other mode', async () => {

@@ -36,13 +36,11 @@ export function createBackend(
   dependencies: BackendDependencies,
 ): { readonly backend: RuleBackend; readonly leftoverRemoval: LeftoverRemoval } {
   const { removeOldRules, onFirstListing } = createOldRuleRemover(context, usableFamily, dependencies)
-  const leftoverRemoval = createLeftoverRemoval(removeOldRules, context)
   const { monitor = noCommitMonitor } = usableFamily
-  const backend = withLeftoverRemoval(
-    createModeBackend(context, usableFamily, dependencies, onFirstListing),
-    leftoverRemoval,
-  )
-  return { backend: { ...backend, apply: (...args) => monitor.sync(() => backend.apply(...args)) }, leftoverRemoval }
+  const leftoverRemoval = createLeftoverRemoval(() => monitor.sync(removeOldRules, 'cleanup'), context)
+  const modeBackend = createModeBackend(context, usableFamily, dependencies, onFirstListing)
+  const apply: RuleBackend['apply'] = (...args) => monitor.sync(() => modeBackend.apply(...args))
+  return { backend: withLeftoverRemoval({ ...modeBackend, apply }, leftoverRemoval, context.clock), leftoverRemoval }
 }
 
 interface OldRuleRemover {

@@ -11,6 +11,7 @@ import { deepEqual, type IpFamily, objectKey } from '@kubewire/kube-model'
 import type { WatchedObjects } from '../cluster/watch-objects.ts'
 import { withSyncQueued, withSyncSucceeded } from '../health/proxy-health.ts'
 import { createLazyConntrack } from '../kernel/choose-conntrack.ts'
+import { createCommandQueue } from '../kernel/command-queue.ts'
 import { readInterfaceAddresses } from '../kernel/interface-addresses.ts'
 import { lacksNfacctMatch } from '../kernel/nfacct.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
@@ -41,7 +42,12 @@ export interface RunningFamily {
   readonly runner: SyncRunner
   /** Syncs as soon as no other sync is running, without the rate limit. If the sync fails, the runner retries it. */
   readonly syncNow: () => Promise<void>
-  /** Resolves after the first successful sync, or after a failed one if the family has no Services. */
+  /** Delays the syncs that have not begun until `promise` has resolved. */
+  readonly holdSyncsUntil: (promise: Promise<unknown>) => void
+  /**
+   * Resolves after the first successful sync and the first attempt to remove leftovers, or after a failed sync if the
+   * family has no Services.
+   */
   readonly ready: Promise<void>
   /**
    * Resolves when the rules of other proxy modes and iptables variants are inactive, or after a failed sync if the
@@ -127,14 +133,16 @@ export function startFamily(context: ProxyContext, usableFamily: UsableFamily, i
     healthState.health = withSyncQueued(healthState.health, familyLabel, clock.nowMs(), isUnused)
   }
   // Resolves to false if the sync must be retried.
-  const sync = withoutOverlap(async () => {
+  const syncOnce = async (): Promise<boolean> => {
     // A health check node port that could not be opened counts as a failure, so that the runner retries.
     if (await syncRules()) return healthPorts.areAllPortsOpen
     // Count the failed sync as pending. A periodic sync or `syncNow` did not go through `requestSync`, which does that.
     markSyncPending()
     if (!proxier.hasServices()) failureWithoutServices.open()
     return false
-  })
+  }
+  const syncQueue = createCommandQueue()
+  const sync = (): Promise<boolean> => syncQueue.enqueue(syncOnce)
   const { minSyncPeriodMs: minIntervalMs, syncPeriodMs: retryMs } = configuration
   const runner = createSyncRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: maxSyncIntervalMs }, clock)
   shutdown.defer(`sync loop ${familyLabel}`, () => runner.close())
@@ -151,9 +159,10 @@ export function startFamily(context: ProxyContext, usableFamily: UsableFamily, i
     family,
     proxier,
     runner,
-    ready: Promise.race([firstSuccess.opened, failureWithoutServices.opened]),
+    ready: Promise.race([firstSuccess.opened.then(leftoverRemoval.start), failureWithoutServices.opened]),
     requestSync,
     audit: backend.audit,
+    holdSyncsUntil: (promise) => void syncQueue.enqueue(() => promise),
     async syncNow() {
       if (!(await sync())) runner.request()
     },
@@ -176,15 +185,6 @@ function readGeneratorOptions(
     { nodeName, node, nodeIps, interfaceAddresses, isTcpLiberal, hasNfacct, digest: chainNameDigest },
     family,
   )
-}
-
-/** Wraps `sync`, so that each call starts only after the previous one has finished. */
-function withoutOverlap(sync: () => Promise<boolean>): () => Promise<boolean> {
-  let lastSync: Promise<boolean> = Promise.resolve(true)
-  return () => {
-    lastSync = lastSync.then(sync)
-    return lastSync
-  }
 }
 
 /** Creates a promise that resolves at the first call of `open`. */

@@ -3,8 +3,8 @@
 
 import { zoneOf } from '../cluster/node.ts'
 import type { WatchedObjects } from '../cluster/watch-objects.ts'
-import { cleanUpNftables } from '../kernel/cleanup.ts'
-import type { CommitMonitor } from '../kernel/commit-monitor.ts'
+import { cleanUpNftables, type NftablesAccess } from '../kernel/cleanup.ts'
+import { noCommitMonitor } from '../kernel/commit-monitor.ts'
 import { cleanUpIpvs } from '../kernel/ipvs-cleanup.ts'
 import { createNfacct } from '../kernel/nfacct.ts'
 import type { UsableFamily } from '../kernel/platform.ts'
@@ -56,8 +56,7 @@ export async function startProxying(
   })
   await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
   hasInitialLists = true
-  // A family is ready after its first successful sync, or after a failed one if it has no Services. Setting `hasSynced`
-  // makes `/healthz?synced` stop failing for lack of a sync.
+  // Setting `hasSynced` makes `/healthz?synced` stop failing for lack of a sync.
   void Promise.all(runningFamilies.map(({ ready }) => ready)).then(() => {
     context.healthState.hasSynced = true
     options.log.info('Synced the rules with the cluster', {
@@ -66,8 +65,12 @@ export async function startProxying(
       endpointSlices: slices.store.size,
     })
   })
-  scheduleNodeCleanup(context, runningFamilies, families[0]?.monitor)
-  await Promise.all(runningFamilies.map(({ syncNow }) => syncNow()))
+  scheduleNodeCleanup(context, runningFamilies, families[0] ?? {})
+  const firstSyncs = Promise.all(runningFamilies.map(({ syncNow }) => syncNow()))
+  // The families take turns with nft. A later sync can be stalled by the other family's iptables leftovers, so it must
+  // not get ahead of that family's first sync, which starts their removal.
+  if (configuration.mode === 'nftables') for (const { holdSyncsUntil } of runningFamilies) holdSyncsUntil(firstSyncs)
+  await firstSyncs
   // Resync when another program changes the rules, or the node's addresses change.
   watchKernel(context, families, runningFamilies)
   syncOnZoneChange(context, runningFamilies)
@@ -83,12 +86,15 @@ export async function startProxying(
 function scheduleNodeCleanup(
   context: ProxyContext,
   runningFamilies: readonly RunningFamily[],
-  monitor: CommitMonitor | undefined,
+  access: NftablesAccess,
 ): void {
+  const { monitor = noCommitMonitor } = access
   const servesIpv6 = runningFamilies.some(({ family }) => family === 6)
   const removal = createLeftoverRemoval(async () => {
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
-    const nftablesFailures = servesIpv6 ? [] : await cleanUpNftables(6, undefined, monitor)
+    const nftablesFailures = servesIpv6
+      ? []
+      : await monitor.sync(() => cleanUpNftables(6, undefined, access), 'cleanup')
     return [...nftablesFailures, ...(await cleanUpIpvs(context.options.configuration))]
   }, context)
   void Promise.all(runningFamilies.map(({ oldRulesInactive }) => oldRulesInactive)).then(removal.start)

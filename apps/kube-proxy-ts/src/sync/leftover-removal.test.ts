@@ -1,3 +1,4 @@
+import { fakeClock } from '@kubewire/daemon-kit'
 import { expect, it, vi } from 'vitest'
 import { createLeftoverRemoval, withLeftoverRemoval } from './leftover-removal.ts'
 
@@ -8,7 +9,8 @@ function proxy(signal = new AbortController().signal) {
     clock: { sleep: () => new Promise((resolve) => setImmediate(resolve)) },
     metrics: { leftoverRemovalFailures: { inc } },
   })
-  return { apply, remove, inc, warn, removal, sync: withLeftoverRemoval({ apply }, removal).apply }
+  const clock = fakeClock()
+  return { apply, remove, inc, warn, removal, clock, sync: withLeftoverRemoval({ apply }, removal, clock).apply }
 }
 
 it('keeps the old rules until a sync succeeds, and then removes them once', async () => {
@@ -19,6 +21,19 @@ it('keeps the old rules until a sync succeeds, and then removes them once', asyn
   await sync()
   await sync()
   expect(remove).toHaveBeenCalledOnce()
+})
+
+it('waits a second for a slow removal in the first sync, and not at all in the next', async () => {
+  const { remove, clock, sync } = proxy()
+  remove.mockReturnValue(new Promise(() => {}))
+  const hasEnded = vi.fn()
+  void sync().then(hasEnded)
+  await clock.advance(0)
+  await clock.advance(999)
+  expect(hasEnded).not.toHaveBeenCalled()
+  await clock.advance(1)
+  expect(hasEnded).toHaveBeenCalled()
+  await sync()
 })
 
 it('retries a removal that failed without another sync, and counts the failure', async () => {

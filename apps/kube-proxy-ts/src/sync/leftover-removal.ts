@@ -2,6 +2,7 @@
 // removal runs only after the new rules are installed. Remaining old rules may match packets before the new ones do, so
 // a failed removal is retried and counted in a metric.
 
+import type { Clock } from '@kubewire/daemon-kit'
 import { type CleanupFailure, mayLeaveActiveRules, toCleanupFailures } from '../kernel/cleanup-table.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { ProxyContext } from '../proxy-context.ts'
@@ -17,7 +18,7 @@ export interface LeftoverRemoval {
 const activeMessage = 'Failed to remove the leftovers of another proxy mode; retrying'
 const unreferencedMessage =
   'Removed the jumps of another proxy mode, but not its unused KUBE- chains; the next start tries again'
-const abandonedMessage = 'Removed the jumps of another proxy mode, but not its unused KUBE- chains; retrying'
+const abandonedMessage = 'Deactivated the rules of another proxy mode, but did not remove its unused chains; retrying'
 const deniedMessage = 'Not permitted to look for the leftovers of another proxy mode; the next start tries again'
 
 /** Unused chains do no harm, whereas each abandoned read takes seconds of CPU time. */
@@ -55,16 +56,24 @@ export function createLeftoverRemoval(
   return { oldRulesInactive, start: () => (firstAttempt ??= attempt()) }
 }
 
+/** Enough to remove the leftovers of a small cluster, whose first reported sync then has only the new rules. */
+const maxFirstSyncWaitMs = 1000
+
 /**
  * Wraps the iptables or nftables backend, so that its first successful `apply` of the new rules starts the removal and
- * waits for the first attempt. The proxy therefore does not report a sync before it has tried to remove the old rules.
+ * waits briefly for it. Later calls do not wait.
  */
-export function withLeftoverRemoval(backend: RuleBackend, removal: LeftoverRemoval): RuleBackend {
+export function withLeftoverRemoval(backend: RuleBackend, removal: LeftoverRemoval, clock: Clock): RuleBackend {
+  let hasStarted = false
   return {
     ...backend,
     async apply(...args) {
       const written = await backend.apply(...args)
-      await removal.start()
+      if (hasStarted) return written
+      hasStarted = true
+      const waiting = new AbortController()
+      await Promise.race([removal.start(), clock.sleep(maxFirstSyncWaitMs, waiting.signal)])
+      waiting.abort()
       return written
     },
   }
