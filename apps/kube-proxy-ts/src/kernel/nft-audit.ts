@@ -1,39 +1,102 @@
-// Decides which findings of an audit need a resync. In an audit, nft-backend.ts compares the output of `nft list table`
-// with the table that it installed, to detect changes by another process.
+// Compares the output of `nft list table` with the table that the nftables backend installed, to detect changes by
+// another process.
+//
+// nft versions print the same rule in different ways, so a difference in text may be only "formatting". A difference
+// counts as formatting if it is still there directly after a repair has rewritten the object.
 
-import type { NftFault } from '@kubewire/iptables-gen'
+import type { Clock } from '@kubewire/daemon-kit'
+import { type NftTable, parseNftListing } from '@kubewire/iptables-gen'
+import { findNftDifferences, type NftDifference } from '@kubewire/iptables-gen/internal'
+import type { IpFamily } from '@kubewire/kube-model'
+import { AbandonedReadError, type CommitMonitor, keepIfAbandoned, noCommitMonitor } from './commit-monitor.ts'
+import type { Nft } from './nft.ts'
+import type { UnusedObjects } from './nft-unused-objects.ts'
+import { createReadSchedule } from './read-schedule.ts'
 
-/** What earlier audits found. `triageDifferences` updates it. */
-export interface AuditHistory {
-  /** The descriptions of the differences that the last audit found. */
-  lastDifferences: ReadonlySet<string>
-  /** The differences that a resync did not remove, and that may be only formatting. Audits no longer report them. */
-  readonly ignoredDifferences: Set<string>
+export interface NftAuditOptions {
+  readonly family: IpFamily
+  readonly nft: Pick<Nft, 'listTable'>
+  readonly monitor?: CommitMonitor
+  readonly clock: Pick<Clock, 'nowMs'>
+  /** Receives a description of differences that are formatting, and that audits ignore from then on. */
+  readonly onFormatting?: (description: string) => void
+}
+
+/** No sync may run during either method. */
+export interface NftAudit {
+  /** Resolves to a description of the differences that need a repair, or to `undefined`. */
+  run(installed: NftTable): Promise<string | undefined>
+  /** Call it directly after a sync that has compared or rewritten the whole table. Never rejects. */
+  checkRepair(installed: NftTable): Promise<void>
+}
+
+export function createNftAudit(options: NftAuditOptions, unusedObjects: UnusedObjects): NftAudit {
+  const { family, nft, clock, monitor = noCommitMonitor, onFormatting } = options
+  const schedule = createReadSchedule(clock, monitor)
+  let verifiedEpoch: number | undefined
+  /** The audit whose differences await a repair. */
+  let lastFinding: { readonly epoch: number | undefined; readonly mayBeFormatting: boolean } | undefined
+  /** The formatting differences as they were last seen, by description. */
+  let formatting = new Map<string, NftDifference>()
+  /** The descriptions of the differences that the last repair left. */
+  let unrepaired: ReadonlySet<string> = new Set()
+
+  /** Returns the differences that are not known as formatting, and forgets formatting that is gone. */
+  const compare = (listing: string | undefined, installed: NftTable): readonly NftDifference[] => {
+    const listed = listing === undefined ? undefined : unusedObjects.omitFrom(parseNftListing(listing), installed)
+    const differences = findNftDifferences(listed, installed)
+    const isFormatting = (difference: NftDifference) => isSameFormatting(formatting.get(difference.what), difference)
+    const others = differences.filter((difference) => !isFormatting(difference))
+    formatting = new Map(differences.filter(isFormatting).map((difference) => [difference.what, difference]))
+    return others
+  }
+  return {
+    async run(installed) {
+      const epoch = monitor.epoch()
+      const isVerified = epoch !== undefined && epoch === verifiedEpoch && !unusedObjects.awaitsListing()
+      if (lastFinding !== undefined || isVerified || !schedule.isDue()) return undefined
+      const startMs = clock.nowMs()
+      const listing = await nft.listTable(family).catch(keepIfAbandoned)
+      schedule.record(startMs, listing instanceof AbandonedReadError)
+      if (listing instanceof AbandonedReadError) return undefined
+      const differences = compare(listing, installed)
+      if (differences.length > 0) {
+        lastFinding = { epoch, mayBeFormatting: differences.some(({ mayBeSpelling }) => mayBeSpelling) }
+        return describeDifferences(differences)
+      }
+      await unusedObjects.deleteAfterRefill(listing ?? '', installed)
+      verifiedEpoch = epoch
+      return undefined
+    },
+    async checkRepair(installed) {
+      const finding = lastFinding
+      lastFinding = undefined
+      if (!finding?.mayBeFormatting) return
+      // Without a listing nothing is ignored. The next audit reports the differences again, or the failure to list.
+      const listing = await nft.listTable(family).catch(() => undefined)
+      if (listing === undefined) return
+      const remaining = compare(listing, installed).filter(({ mayBeSpelling }) => mayBeSpelling)
+      // A foreign commit may have repeated the damage just after the write. If there may have been one, the difference
+      // must outlast two repairs.
+      const isUndisturbed = finding.epoch !== undefined && finding.epoch === monitor.epoch()
+      const confirmed = remaining.filter(({ what }) => isUndisturbed || unrepaired.has(what))
+      unrepaired = new Set(remaining.map(({ what }) => what))
+      for (const difference of confirmed) formatting.set(difference.what, difference)
+      if (confirmed.length > 0) onFormatting?.(describeDifferences(confirmed))
+    },
+  }
 }
 
 /**
- * Returns a description of the differences that need a resync, or `undefined` if there are none.
- *
- * A difference marked `mayBeSpelling` may be a false alarm, because nft versions print the same rule in different ways.
- * If two audits in a row find it with the same description (`what`), the resync between them did not remove it, so it
- * is ignored from then on.
- *
- * @throws Error if every new finding is such a recurring difference, so that the caller logs it once without a resync
+ * Formatting changes the listed text only together with the wanted text. If just one of them has changed, another
+ * process has edited the object, or has undone a sync.
  */
-export function triageDifferences(differences: readonly NftFault[], state: AuditHistory): string | undefined {
-  const unignored = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
-  const recurring = unignored.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
-  state.lastDifferences = new Set(unignored.map(({ what }) => what))
-  for (const { what } of recurring) state.ignoredDifferences.add(what)
-  if (unignored.length > 0 && recurring.length === unignored.length)
-    throw new Error(
-      `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
-    )
-  const reportable = unignored.filter((candidate) => !recurring.includes(candidate))
-  return reportable.length === 0 ? undefined : describeDifferences(reportable)
+function isSameFormatting(known: NftDifference | undefined, difference: NftDifference): boolean {
+  if (known === undefined) return false
+  return (known.listedText === difference.listedText) === (known.wantedText === difference.wantedText)
 }
 
-function describeDifferences(differences: readonly NftFault[]): string {
+function describeDifferences(differences: readonly NftDifference[]): string {
   const rest = differences.length - 1
   return `${differences[0]?.what}${rest === 0 ? '' : ` and ${rest} more`}`
 }

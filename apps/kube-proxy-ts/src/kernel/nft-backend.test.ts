@@ -16,13 +16,16 @@ class NotedNft {
   readonly loads: string[] = []
   listing: string | undefined
   refuses = false
+  /** If set, only the transactions that match are rejected. */
+  rejects: RegExp | undefined
   isMute = false
   epoch: number | undefined
   async load(text: string, after?: Promise<void>): Promise<void> {
     await after
-    if (this.refuses) throw new Error('refused')
+    if (this.refuses || this.rejects?.test(text)) throw new Error('refused')
     this.loads.push(text)
   }
+  async createTable(): Promise<void> {}
   async listTable(): Promise<string | undefined> {
     if (this.isMute) throw new Error('no answer')
     return this.listing
@@ -37,17 +40,20 @@ describe('the nftables backend', () => {
   let clock: ReturnType<typeof fakeClock>
   let backend: RuleBackend
   let cleanupFailures: number
+  let formatting: string[]
   let apply: (isFull: boolean, ...objects: readonly KubeObject[]) => Promise<unknown>
   const start = (canDeleteChainsImmediately: boolean): void => {
     nft = new NotedNft()
     clock = fakeClock()
     const common = { family: 4, nft, clock, supportsInlineRules: true, serviceCidrs: () => [] } as const
     cleanupFailures = 0
+    formatting = []
     backend = createNftBackend({
       ...common,
       monitor: { epoch: () => nft.epoch },
       canDeleteChainsImmediately,
       onCleanupFailure: () => cleanupFailures++,
+      onFormatting: (found) => formatting.push(found),
     })
     const builder = createRulesetBuilder()
     apply = (isFull, ...objects) => backend.apply(builder.build(snapshotOf(objects), options), options, isFull)
@@ -56,7 +62,7 @@ describe('the nftables backend', () => {
 
   it('creates a missing table, and then loads only what changed', async () => {
     await apply(true, web, slice('10.244.1.5'))
-    expect(nft.take()).toMatch(/^add table ip kube-proxy \{ comment/)
+    expect(nft.take()).toMatch(/^add table ip kube-proxy\nadd set /)
     await apply(false, web, slice('10.244.1.6'))
     expect(nft.take()).toMatch(
       /^flush chain \S+ \S+ (\S+)\nadd chain ip kube-proxy \1 \{ .* dnat to 10\.244\.1\.6:8080; \}\n$/,
@@ -72,32 +78,43 @@ describe('the nftables backend', () => {
     expect(nft.loads.at(-1)).toBe('delete counter ip kube-proxy localhost-nodeport-rejected-udp\n')
   })
 
-  it('replaces the table after nft rejected a transaction, regardless of the listing', async () => {
+  it('refills the table after nft rejected a transaction, regardless of the listing', async () => {
     nft.listing = 'table ip kube-proxy {\n}\n'
     nft.refuses = true
     await expect(apply(true, web)).rejects.toThrow('refused')
     nft.refuses = false
     await apply(true, web)
+    expect(nft.loads).toEqual([expect.stringMatching(/^add table ip kube-proxy\nflush table ip kube-proxy\n/)])
+    expect(nft.take()).not.toContain('delete')
+  })
+
+  it('replaces the table if nft rejects the refill, but not if nft was killed', async () => {
+    vi.spyOn(nft, 'listTable').mockRejectedValue(new AbandonedReadError())
+    vi.spyOn(nft, 'load').mockRejectedValueOnce(new Error('killed', { cause: 'SIGKILL' }))
+    await expect(apply(true, web)).rejects.toThrow('killed')
+    expect(nft.take()).toBe('')
+    nft.rejects = /^flush table/m
+    await apply(true, web)
     expect(nft.take()).toMatch(/^add table ip kube-proxy\ndelete table ip kube-proxy\nadd table /)
   })
 
-  it('replaces the table after it could not be listed', async () => {
+  it('refills the table after it could not be listed', async () => {
     nft.isMute = true
     await expect(apply(true, web)).rejects.toThrow('no answer')
     await apply(true, web)
-    expect(nft.take()).toContain('delete table ip kube-proxy\n')
+    expect(nft.take()).toContain('flush table ip kube-proxy\n')
   })
 
-  it.each(['refuses', 'isMute'])('replaces the table only once after a failure (%s)', async (fault) => {
+  it.each(['refuses', 'isMute'])('refills the table only once after a failure (%s)', async (fault) => {
     nft[fault] = true
     await expect(apply(true, web)).rejects.toThrow()
     nft[fault] = false
-    const replaced = []
+    const refilled = []
     for (const isFull of [true, false, true]) {
       await apply(isFull, web)
-      replaced.push(nft.take().includes('delete table'))
+      refilled.push(nft.take().includes('flush table'))
     }
-    expect(replaced).toEqual([true, false, false])
+    expect(refilled).toEqual([true, false, false])
   })
 
   it('flushes an unused chain and deletes it a second later, without canDeleteChainsImmediately', async () => {
@@ -136,7 +153,7 @@ describe('the nftables backend', () => {
     expect(nft.take()).not.toContain('delete chain')
   })
 
-  it('keeps the table if the listing of a routine full sync is abandoned, and replaces it after damage', async () => {
+  it('keeps the table if the listing of a routine full sync is abandoned, and refills it after damage', async () => {
     await apply(true, web, slice('10.244.1.5'))
     nft.take()
     vi.spyOn(nft, 'listTable').mockRejectedValue(new AbandonedReadError())
@@ -149,7 +166,7 @@ describe('the nftables backend', () => {
     )
     expect(nft.take()).toMatch(/^flush chain .*\nadd chain .*10\.244\.1\.6.*\n$/)
     await apply(true, web)
-    expect(nft.take()).toContain('delete table')
+    expect(nft.take()).toContain('flush table')
   })
 
   it('finds a difference although one sync is running and another starts during the audit', async () => {
@@ -180,44 +197,91 @@ describe('the nftables backend', () => {
     }
   })
 
-  it('ignores a difference that survives a resync, but still reports other differences', async () => {
-    const builder = createRulesetBuilder()
-    const { ports } = builder.build(snapshotOf([web, slice('10.244.1.5')]), options)
-    const { chains, sets, maps } = listNftTable(buildNftTable(ports, { ...options, serviceCidrs: [] }))
-    const chain = (name: string): string => `chain ${name} has different rules`
-    const listing = (...others: readonly string[]): string => {
-      const blocks = [
-        ...Object.entries(sets).map(([name, { type, elements }]) => block('set', name, type, elements)),
-        ...Object.entries(maps).map(([name, { type, elements }]) => block('map', name, type, elements)),
-        ...Object.entries(chains).map(([name, rules]) => {
-          const lines = rules.map((rule) => `\t\t${rule}${others.includes(name) ? ' accept' : ''}\n`)
-          return `\tchain ${name} {\n${lines.join('')}\t}\n`
-        }),
-      ]
-      return `table ip kube-proxy {\n${blocks.join('')}}\n`
-    }
-    const repair = () => apply(true, web, slice('10.244.1.5'))
-    await repair()
-    nft.listing = listing()
+  const differs = (name: string): string => `chain ${name} has different rules`
+  /** Runs a full sync. The table is listed as `before` at its start, and as `after` from then on. */
+  const repair = (before: string, after: string) => {
+    vi.spyOn(nft, 'listTable').mockResolvedValueOnce(before)
+    nft.listing = after
+    return apply(true, web, slice('10.244.1.5'))
+  }
+  /** Runs an audit after a foreign commit. */
+  const audit = (listing: string) => {
+    nft.listing = listing
+    if (nft.epoch !== undefined) nft.epoch += 1
+    return backend.audit()
+  }
+  const [intact, changed] = [listingWith(), listingWith('masquerading')]
+
+  it('does not list the table again in the same epoch', async () => {
     nft.epoch = 1
-    expect(await backend.audit?.()).toBeUndefined()
-    nft.listing = listing('masquerading')
-    // The table is not listed again in the same epoch.
-    expect(await backend.audit?.()).toBeUndefined()
-    nft.epoch = undefined
-    expect(await backend.audit?.()).toBe(chain('masquerading'))
-    await repair()
-    await expect(backend.audit?.()).rejects.toThrow('ignored from now on')
-    expect(await backend.audit?.()).toBeUndefined()
-    nft.listing = listing('masquerading', 'reject-chain')
-    expect(await backend.audit?.()).toBe(chain('reject-chain'))
-    await repair()
-    nft.listing = listing('masquerading')
-    expect(await backend.audit?.()).toBeUndefined()
-    nft.listing = listing('masquerading', 'reject-chain')
-    expect(await backend.audit?.()).toBe(chain('reject-chain'))
+    await repair(intact, intact)
+    expect(await audit(intact)).toBeUndefined()
+    nft.listing = changed
+    expect(await backend.audit()).toBeUndefined()
   })
+
+  it.each([1, undefined])('reports the same damage after each repair, in the epoch %s', async (epoch) => {
+    nft.epoch = epoch
+    await repair(intact, intact)
+    for (let i = 0; i < 3; i++) {
+      expect(await audit(changed)).toBe(differs('masquerading'))
+      await repair(changed, intact)
+    }
+    expect(formatting).toEqual([])
+  })
+
+  it('ignores a difference that is still there directly after a repair, but no other difference', async () => {
+    nft.epoch = 1
+    await repair(changed, changed)
+    expect(await audit(changed)).toBe(differs('masquerading'))
+    await repair(changed, changed)
+    expect([await audit(changed), formatting]).toEqual([undefined, [differs('masquerading')]])
+    expect(await audit(listingWith('masquerading', 'reject-chain'))).toBe(differs('reject-chain'))
+    await repair(changed, changed)
+    expect(await audit(changed.replace(' accept\n', ' drop\n'))).toBe(differs('masquerading'))
+  })
+
+  it('ignores a difference only after two repairs if another program commits meanwhile', async () => {
+    nft.epoch = 1
+    await repair(changed, changed)
+    for (let i = 0; i < 2; i++) {
+      expect(await audit(changed)).toBe(differs('masquerading'))
+      nft.epoch += 1
+      await repair(changed, changed)
+    }
+    expect(await audit(changed)).toBeUndefined()
+  })
+
+  it.each([
+    ['an empty chain', '', undefined, 'delete chain ip kube-proxy old\n'],
+    ['a chain with a rule', '\t\tdrop\n', 'old is unexpected', ''],
+  ])(
+    'after a refill, reports %s that is not wanted only if it is foreign',
+    async (_name, rules, difference, removal) => {
+      vi.spyOn(nft, 'listTable').mockRejectedValueOnce(new AbandonedReadError())
+      await apply(true, web, slice('10.244.1.5'))
+      nft.take()
+      const listing = intact.replace('\n', `\n\tchain old {\n${rules}\t}\n`)
+      expect([await audit(listing), nft.take()]).toEqual([difference, removal])
+      if (difference === undefined) expect(await audit(listing)).toBe('old is unexpected')
+    },
+  )
 })
+
+/** Returns the listing of the table for `web` with one endpoint, in which the rules of `changedChains` differ. */
+function listingWith(...changedChains: readonly string[]): string {
+  const { ports } = createRulesetBuilder().build(snapshotOf([web, slice('10.244.1.5')]), options)
+  const { chains, sets, maps } = listNftTable(buildNftTable(ports, { ...options, serviceCidrs: [] }))
+  const blocks = [
+    ...Object.entries(sets).map(([name, { type, elements }]) => block('set', name, type, elements)),
+    ...Object.entries(maps).map(([name, { type, elements }]) => block('map', name, type, elements)),
+    ...Object.entries(chains).map(([name, rules]) => {
+      const lines = rules.map((rule) => `\t\t${rule}${changedChains.includes(name) ? ' accept' : ''}\n`)
+      return `\tchain ${name} {\n${lines.join('')}\t}\n`
+    }),
+  ]
+  return `table ip kube-proxy {\n${blocks.join('')}}\n`
+}
 
 function block(kind: 'set' | 'map', name: string, type: string, elements: readonly string[]): string {
   const list = elements.length === 0 ? '' : `\t\telements = { ${elements.join(', ')} }\n`

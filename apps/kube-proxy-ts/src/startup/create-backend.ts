@@ -5,6 +5,7 @@
 import type { Informer } from '@kubewire/informer'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { parseCidrSloppy, type ServiceCidr } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
 import { cleanUpOtherModes, listsObsoleteChains } from '../kernel/cleanup.ts'
 import type { CleanupFailure } from '../kernel/cleanup-table.ts'
 import { noCommitMonitor } from '../kernel/commit-monitor.ts'
@@ -124,5 +125,15 @@ function createModeBackend(
     layout: options.nftablesLayout,
     onFirstListing,
     onCleanupFailure: () => metrics.nftCleanupFailures.inc({ ip_family: familyName(family) }),
+    onReplaced: (error) =>
+      options.log.warn('Failed to refill the table; replaced it, which resets session affinity', {
+        family: familyName(family),
+        err: messageOf(error),
+      }),
+    onFormatting: (found) =>
+      options.log.warn('This version of nft lists some rules differently; the difference is ignored from now on', {
+        family: familyName(family),
+        found,
+      }),
   })
 }
