@@ -48,6 +48,8 @@ spec:
       for (const { route, field } of locations) {
         // Skip locations that come from no Ingress, and `/`, which as a prefix matches every path anyway.
         if (route.ingress === undefined || route.rulePath === '/') continue
+        // An ACME challenge is never a regex.
+        if (route.match !== 'regex') continue
         if (wantsRegex(byRef.get(printRef(route.ingress)))) continue
         const message = `${host}${route.rulePath} matches as a case-insensitive prefix, because ${printRef(cause)} uses regex paths`
         findings.set(`${printRef(route.ingress)} ${field}`, { object: route.ingress, path: field, message })

@@ -207,3 +207,14 @@ describe('conflicting paths', () => {
     expect(answer(one, [main, storeCanary, ...others])).toContain(message)
   })
 })
+
+it.each([
+  ['/.well-known/acme-challenge/token', 0],
+  ['/page', 1],
+])('gives the Exact path %s on a host with regex paths %i warnings', (path, count) => {
+  const site = ingress({ name: 'site', annotations: { [`${prefix}/use-regex`]: 'true' } })
+  const { warnings } = admitIngress(snapshotOf([site]), ingress({ path, pathType: 'Exact' }), {
+    watchWithoutClass: true,
+  })
+  expect(warnings.filter((warning) => warning.includes('regexes'))).toHaveLength(count)
+})

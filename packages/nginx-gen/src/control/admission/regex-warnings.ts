@@ -21,8 +21,8 @@ export function regexWarnings(model: Model, ingress: Ingress): readonly string[]
  * to be a regex, and one more if the Ingress turns the paths of other Ingresses into regexes.
  */
 function warningsOf({ host, locations }: Server, ingressKey: string): readonly string[] {
-  // Skip the `/` location that a server gets if no Ingress rule defines one.
-  const rules = locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
+  // Skip the `/` location that a server gets if no Ingress rule defines one, and ACME challenges, which are no regexes.
+  const rules = locations.filter(({ isDefaultBackend, route }) => !isDefaultBackend && route.match === 'regex')
   const ownLocations = rules.filter((location) => ownerOf(location) === ingressKey)
   const otherIngresses = new Set(rules.map(ownerOf).filter((owner) => owner !== ingressKey))
   const plainLocations = ownLocations.filter((location) => !isRegexLocation(location))
