@@ -4,6 +4,7 @@
 // A route is rendered into the routing table, which Lua reads from shared memory. Each *target* (backendRef) of a rule
 // needs a settings class. It may also need *shared entries*: JSON that the table stores once, under a hash of its text.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Settings } from '../../../read/config-map/registry.ts'
 import type { GatewayModel, GatewayPolicy } from '../../../read/model/gateway.ts'
 import type { RequestHeader } from '../../nginx-conf/request-headers.ts'
@@ -35,6 +36,14 @@ export interface StoredAction {
   readonly text: string
 }
 
+/** The list of a target without filters, which all such routes of a settings class share. */
+const plainReservedHeaders = memoizeByIdentity((managedHeaders: readonly RequestHeader[]) =>
+  memoizeByIdentity((settingsClass: SettingsClass) => {
+    const text = printReservedHeaders(settingsClass, managedHeaders, undefined)
+    return { text, key: contentKey(text) }
+  }),
+)
+
 /** Collects the shared table entries and the settings classes of one route. */
 export class RouteOutput {
   readonly sharedEntries: Map<string, string> = new Map()
@@ -61,6 +70,11 @@ export class RouteOutput {
    * have thousands of headers, and a route has up to 2,048 pairs of a match and a target.
    */
   storeReservedHeaders(settingsClass: SettingsClass, { action, key: actionKey }: StoredAction): string {
+    if (action === undefined) {
+      const { key, text } = plainReservedHeaders(this.#managedHeaders)(settingsClass)
+      this.sharedEntries.set(key, text)
+      return key
+    }
     const cacheKey = `${settingsClass.name} ${actionKey}`
     const key =
       this.#reservedHeaderKeys.get(cacheKey) ??
