@@ -283,7 +283,8 @@ describe('the error page', () => {
 })
 
 describe('the backend of a connection', () => {
-  const files = { 'k8s/edge/service.yaml': yamlOf(service('shop/other')) }
+  const opening = { ...admitting('shop/api', '0.0.0.0/0'), metadata: { namespace: 'shop', name: 'all' } }
+  const files = { 'k8s/edge/policy.yaml': yamlOf(opening) }
   itGives(
     [scenario({ connections: [{ to: url, expect: { backend: 'svc/shop/api' } }] })],
     [

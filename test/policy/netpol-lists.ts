@@ -86,7 +86,7 @@ function compare(list: string, input: ReturnType<typeof readManifests>, text: st
       const results = ['TCP', 'UDP', 'SCTP'].flatMap((protocol) =>
         ports.map((port) => {
           const sides = unrestricted ?? decide(port, protocol)
-          const doubt = sides.find(({ verdict }) => typeof verdict === 'string')?.verdict
+          const doubt = sides.map(({ verdict }) => verdict).find((verdict) => typeof verdict === 'object')?.what
           const isAllowed = !sides.some((side) => side.verdict === false)
           if (isAllowed && doubt !== undefined)
             return /host network/.test(String(doubt)) ? 'unknown: host network' : 'unknown: Pod address'

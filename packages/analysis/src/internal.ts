@@ -34,7 +34,8 @@ export { type ChangedValues, compareDigests, titledListLines } from './diff/unco
 export { describeEditedRanges } from './diff/uncompared/edited-ranges.ts'
 export { canSuggestAsHarmless } from './diff/uncompared/may-be-harmless.ts'
 export { describeUnrenderedChanges } from './diff/uncompared/uncompared.ts'
-export { furtherFailures, routedServices } from './engine/hop.ts'
+export type { EngineOptions } from './engine/explain-context.ts'
+export { furtherFailures } from './engine/hop.ts'
 export { createServedPathLister, type ServedPath } from './engine/ingress/served-paths.ts'
 export {
   type CallerGroup,
@@ -45,6 +46,7 @@ export {
 export { parseConnectionTarget } from './engine/read-question.ts'
 export { explainOtherController } from './engine/web/other-controller.ts'
 export { listPublications, sampleUrl } from './engine/web/publications.ts'
+export { type CheckedCluster, type CheckResult, checkConnection, checkIsolation, checkLogin } from './explain/checks.ts'
 export { generateCurrentAssertions } from './explain/current-rules.ts'
 export { explainVerdict } from './explain/explain.ts'
 export { explainAuth } from './explain/explain-auth.ts'
@@ -55,9 +57,10 @@ export { isAccessPolicy } from './input/attached-policies.ts'
 export { otherCreationOrders } from './input/creation-orders.ts'
 export { describeSkipped } from './input/describe-skipped.ts'
 export { digestOf, leafDigests, parseYamlOrKeepText } from './input/digest.ts'
+export { printObjectRef } from './input/environments.ts'
 export { gatewayRoutesOf, routeManifest } from './input/gateway-input.ts'
 export { controllerFlagNames, optionsOfControllerFlags, translateInput } from './input/ingress-input.ts'
-export { isUnreadableInput } from './input/input.ts'
+export { isUnreadableInput, mayHideObjects } from './input/input.ts'
 export { nftOptionsOf, usesNftables } from './input/nft-input.ts'
 export { podIndex } from './input/pod-index.ts'
 export { checkNodeName, localAddresses, proxyOptionsOf, selectedNodeOf } from './input/proxy-input.ts'
@@ -67,6 +70,8 @@ export { type ServedRule, type ServedStream, servedRules, servedStreams } from '
 export { listServiceEntryPoints } from './input/service-entry-points.ts'
 export { endpointSlicesOf, readyEndpoints } from './input/slices-of.ts'
 export { resolveOtherGateways } from './input/spec-gateways.ts'
+export { toInput } from './input/to-input.ts'
+export { valuesAt } from './input/values-at.ts'
 export { hostnamesInText, vendorRouteKinds } from './input/vendor-objects.ts'
 export { parseConnectionEnd } from './layers/connection-end.ts'
 export { explainHttpOutcome, parseRequestArguments } from './layers/http-request.ts'
@@ -98,7 +103,15 @@ export {
 export { resolveFlowScenario } from './scenarios/flow-scenario.ts'
 export { runQueryScenario } from './scenarios/query-scenario.ts'
 export { resolveRequestScenario } from './scenarios/request-scenario.ts'
-export { applyDoubts, changedInput } from './scenarios/stages.ts'
+export {
+  buildScenarioCluster,
+  optionsOfScenarioFlags,
+  resolveConnectionScenario,
+  runWithSubdirectories,
+  type ScenarioCluster,
+  type UnreadSubdirectory,
+} from './scenarios/scenario-cluster.ts'
+export { applyDoubts } from './scenarios/stages.ts'
 export { printConnections } from './snapshots/print-connections.ts'
 export { printRoutes } from './snapshots/print-routes.ts'
 export { explainGateway, printMatch } from './trace/explain-gateway.ts'

@@ -157,11 +157,11 @@ function buildClusterUnderTest(loadedInput: Input, options: LoadOptions): Cluste
     // The oldest object wins a routing conflict, but manifests have no creation time. This gives a controller for each
     // other creation order that could matter for the host, and `toServe` throws if their results differ.
     inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(controllerOf),
-    doubt: (request) => whyUndecided(doubts.request(request)),
-    whyUndecided: (request) => whyUndecided(doubts.request(request), true),
+    doubt: (request) => whyUndecided(doubts.request(request), 'matcher'),
+    whyUndecided: (request) => whyUndecided(doubts.request(request), 'matcher', true),
     doubtAbout: async (question, assertion) =>
-      whyUndecided(await doubts.query({ question, namesObject: assertion?.namesObject }), assertion?.isMet),
-    doubtAboutPacket: (packet, isMet) => whyUndecided(doubts.packet(packet), isMet),
+      whyUndecided(await doubts.query({ question, namesObject: assertion?.namesObject }), 'matcher', assertion?.isMet),
+    doubtAboutPacket: (packet, isMet) => whyUndecided(doubts.packet(packet), 'matcher', isMet),
     input,
     objects,
     node,

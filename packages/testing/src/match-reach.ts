@@ -1,9 +1,9 @@
 // The matchers `toReach`, `toRequireLogin` and `toIsolate`. They follow a connection through DNS, Service rules,
-// NetworkPolicy and routes with the `explain` functions of `@kubewire/analysis`. If the manifests do not determine the
+// NetworkPolicy and routes with the same checks as a scenario file. If the manifests do not determine the
 // result, they throw, with or without `.not`. `from` names the client, such as `deploy/shop/web` or an address.
 
-import { explain, printDiagnosis, type Question } from '@kubewire/analysis'
-import { explainAnyPath, explainAuth } from '@kubewire/analysis/internal'
+import { printDiagnosis, type Question } from '@kubewire/analysis'
+import { type CheckedCluster, checkConnection, checkIsolation, checkLogin } from '@kubewire/analysis/internal'
 import { printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
 import type { ClusterUnderTest } from './load-cluster.ts'
@@ -29,7 +29,7 @@ export async function toReach(
     throw new Error(
       `expected a client, a destination and { method, headers } or { credentials }, found ${quoteFound([from, to, options])}`,
     )
-  const diagnosis = await explain(cluster.input, { ...options, from, to }, cluster.explainOptions)
+  const { holds, diagnosis } = await checkConnection(checked(cluster), { ...options, from, to }, { verdict: 'reaches' })
   const { verdict, cause, hops } = diagnosis
   // The message lists the steps of the connection (`hops`) only if it succeeds. A failure is explained by its cause.
   const message = (): string =>
@@ -39,8 +39,8 @@ export async function toReach(
   const service = cause?.object?.kind === 'Service' && cause.field === '' ? cause.object : undefined
   if (service !== undefined && !cluster.input.snapshot.services.get(service.name, service.namespace))
     throw new Error(`${printRef(service)} is not in the input`)
-  if (verdict === 'unknown' || verdict === 'partly') throw new Error(`expected a certain verdict, found ${message()}`)
-  return { pass: verdict === 'reaches', message }
+  if (holds === undefined) throw new Error(`expected a certain verdict, found ${message()}`)
+  return { pass: holds, message }
 }
 
 /**
@@ -51,10 +51,9 @@ export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: 
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (hasOtherKeys(options, ['from', 'method', 'headers']))
     throw new Error(`expected a URL and { from, method, headers }, found ${quoteFound([url, options])}`)
-  const { authentication, diagnosis } = explainAuth(cluster.input, { ...options, to: url }, cluster.explainOptions)
+  const { holds: pass, diagnosis } = checkLogin(checked(cluster), { ...options, to: url })
   const diagnosisText = printDiagnosis(diagnosis).trimEnd()
-  if (authentication === 'unknown') throw new Error(`whether it needs a login is not known: ${diagnosisText}`)
-  const pass = authentication === 'required'
+  if (pass === undefined) throw new Error(`whether it needs a login is not known: ${diagnosisText}`)
   return { pass, message: () => `expected ${pass ? 'no' : 'a'} login; without credentials, found ${diagnosisText}` }
 }
 
@@ -66,12 +65,14 @@ export function toIsolate(cluster: ClusterUnderTest, from: string, to: string): 
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (typeof from !== 'string' || typeof to !== 'string')
     throw new Error(`expected a client and a Service or workload, found ${quoteFound([from, to])}`)
-  // `explainAnyPath` considers every port, address and route to the destination, and reports the most open one. The
-  // verdict `fails` therefore means that all of them fail.
-  const diagnosis = explainAnyPath(cluster.input, { from, to }, cluster.explainOptions)
+  const { holds, diagnosis } = checkIsolation(checked(cluster), { from, to })
   const message = (): string => printDiagnosis({ ...diagnosis, notes: [] }).trimEnd()
-  if (diagnosis.verdict === 'unknown') throw new Error(`expected a certain verdict, found ${message()}`)
-  return { pass: diagnosis.verdict === 'fails', message }
+  if (holds === undefined) throw new Error(`expected a certain verdict, found ${message()}`)
+  return { pass: holds, message }
+}
+
+function checked({ input, explainOptions }: ClusterUnderTest): CheckedCluster {
+  return { input, options: { ...explainOptions, syntax: 'matcher' } }
 }
 
 function hasOtherKeys(options: object, allowed: readonly string[]): boolean {

@@ -1,4 +1,4 @@
-import { runQueryScenario } from '@kubewire/analysis/internal'
+import { runQueryScenario, runWithSubdirectories } from '@kubewire/analysis/internal'
 import { isDnsCase } from '@kubewire/dns-core/cases'
 import { isProxyCase } from '@kubewire/iptables-gen/cases'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
@@ -37,13 +37,16 @@ export const caseAreas: readonly CaseArea[] = [
     matches: (data) => 'connections' in data || 'isolated' in data || 'requireLogin' in data,
     schema: connectionsSchema,
     run: ({ data }, { manifests, environment }) =>
-      runConnections(parse(connectionsSchema, data), manifests?.input, environment),
+      runConnections(parse(connectionsSchema, data), manifests, environment),
   },
   {
     name: 'dns',
     matches: (data) => 'queries' in data || isDnsCase(data),
     schema: dnsSchema,
-    run: ({ data }, { manifests, onNote }) => runQueryScenario(parse(dnsSchema, data), manifests, onNote),
+    run: ({ data }, { manifests, onNote }) =>
+      runWithSubdirectories(manifests, (known) =>
+        runQueryScenario(parse(dnsSchema, data), known, known === manifests ? onNote : () => {}),
+      ),
   },
   {
     name: 'proxy',

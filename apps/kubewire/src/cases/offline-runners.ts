@@ -4,9 +4,10 @@
 
 import {
   applyDoubts,
-  type KnownObjects,
   resolveFlowScenario,
   resolveRequestScenario,
+  runWithSubdirectories,
+  type ScenarioCluster,
 } from '@kubewire/analysis/internal'
 import { configureCase, createLibraryDriver, runProxyCase } from '@kubewire/iptables-gen/cases'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
@@ -20,7 +21,7 @@ import { proxySchema } from './schemas/proxy.ts'
 /** What a scenario runs against. */
 export interface ScenarioContext {
   /** The objects of its manifests or environment, with those of `cluster` applied. Absent if it has only `cluster`. */
-  readonly manifests: KnownObjects | undefined
+  readonly manifests: ScenarioCluster | undefined
   readonly environment: Environment | undefined
   readonly onNote: (note: string) => void
 }
@@ -35,10 +36,14 @@ export async function runProxyScenario(
   for (const [index, step] of (data.steps ?? []).entries())
     if (hasContent([step.restoreContains, step.restoreLacks]))
       skippedProbes.push(skippedResult(`steps[${index}] restoreContains and restoreLacks`, 'need a running kube-proxy'))
-  // The driver applies the scenario's changes and evaluates its packets. `configureCase` parses its `config`.
-  const inMemoryDriver = createLibraryDriver(configureCase)
-  const resolved = resolveFlowScenario(data, manifests)
-  return [...applyDoubts(await runProxyCase(inMemoryDriver, resolved.scenario), resolved), ...skippedProbes]
+  // Without `manifests`, nothing else applies `podCidr`.
+  const config = { ...(data.podCidr && { clusterCIDR: data.podCidr }), ...data.config }
+  const results = await runWithSubdirectories(manifests, async (known) => {
+    const resolved = resolveFlowScenario({ ...data, config }, known)
+    // The driver applies the scenario's changes and evaluates its packets. `configureCase` parses its `config`.
+    return applyDoubts(await runProxyCase(createLibraryDriver(configureCase), resolved.scenario), resolved)
+  })
+  return [...results, ...skippedProbes]
 }
 
 export async function runIngressScenario(
@@ -59,16 +64,13 @@ export async function runIngressScenario(
     : []
   // Simulate the requests against the Lua routing table, instead of one server block per host.
   const dynamicRouting = 'data'
-  const resolved = resolveRequestScenario(
-    { ...data, flags: [...controllerFlagsOf(environment), ...(data.flags ?? [])] },
-    manifests,
-  )
-  const results = runIngressCase(
-    { ...file, data: { ...resolved.scenario } },
-    await makeKeyPairs(certificates),
-    dynamicRouting,
-  )
-  return [...applyDoubts(results, resolved), ...skippedProbes]
+  const flags = [...controllerFlagsOf(environment), ...(data.flags ?? [])]
+  const keyPairs = await makeKeyPairs(certificates)
+  const results = await runWithSubdirectories(manifests, async (known) => {
+    const resolved = resolveRequestScenario({ ...data, flags }, known)
+    return applyDoubts(runIngressCase({ ...file, data: { ...resolved.scenario } }, keyPairs, dynamicRouting), resolved)
+  })
+  return [...results, ...skippedProbes]
 }
 
 function controllerFlagsOf(environment: Environment | undefined): readonly string[] {

@@ -582,7 +582,7 @@ it.skipIf(!hasGit)(
   async () => {
     commit({ 'k8s/i.yaml': ingress('configuration-snippet: return 418;') })
     expect(await run('explain http://w.test/ -f k8s')).toMatch(
-      /rejects .*allow-snippet-annotations.*controller\.config/,
+      /rejects .*allow-snippet-annotations.*controller\.config/s,
     )
     expect(await run('init --dry-run')).toMatch(
       /# Assumed, .*\n.*\n +controller:\n +config:\n +allow-snippet-annotations: "true"/,

@@ -92,6 +92,7 @@ export const command: CliCommand = defineCommand({
     output.showProgress?.('following the connection', isSlow)
     const namespacedRequest = { ...request, namespace }
     const options = {
+      syntax: 'command' as const,
       isComplete: values.complete,
       ingress: ingressOptionsOf(values, explicitFlags),
       // The simulated kube-proxy gets the `--config` file and the input's Pod CIDRs. Its other flags are left unset.

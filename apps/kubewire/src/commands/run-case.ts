@@ -7,20 +7,23 @@
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import type { ScenarioFileResult } from '@kubewire/analysis/internal'
-import { changedInput, describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
+import { buildScenarioCluster, describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
 import {
   chooseEnvironment,
   type Environment,
   findUnreadSubdirectories,
   readNearestConfig,
 } from '@kubewire/manifests/internal'
-import { parse } from 'valibot'
+import { object, parse, partial } from 'valibot'
 import type { ParsedCase } from '../cases/read-case.ts'
 import { commonFileKeys } from '../cases/schemas/common.ts'
 import { InputError } from '../exit-code.ts'
 import { readFiles } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
 import { writeStderrLines } from '../output/output.ts'
+
+const { cluster, complete, podCidr } = commonFileKeys
+const clusterKeys = partial(object({ cluster, complete, podCidr }))
 
 /**
  * Runs a scenario. An unexpected error while evaluating it, or a scenario without assertions, gives one failed probe.
@@ -52,11 +55,8 @@ export async function runCase(scenario: ParsedCase, output: Output): Promise<Sce
     durationMs: Math.round(performance.now() - startMs),
   })
   try {
-    const apply = parse(commonFileKeys.cluster, file.data['cluster'] ?? [])
-    const manifests = input && {
-      input: { ...changedInput(input, { apply }), unreadSubdirectories: findUnreadSubdirectories(paths) },
-      isComplete: environment?.complete ?? false,
-    }
+    const keys = { complete: environment?.complete, ...parse(clusterKeys, file.data) }
+    const manifests = input && buildScenarioCluster(input, keys, findUnreadSubdirectories(paths))
     const onNote = (note: string): void => writeStderrLines(output, [`${file.path}: ${note}`])
     return resultOf(await area.run(file, { manifests, environment, onNote }))
   } catch (error) {

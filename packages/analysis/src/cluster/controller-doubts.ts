@@ -16,6 +16,7 @@ import { hasAllOfKind } from '../input/completeness.ts'
 import { gatewayRoutesOf } from '../input/gateway-input.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Doubt, KnownObjects } from './doubt.ts'
+import { missingObject, missingSetting } from './doubt-reason.ts'
 
 export interface DoubtfulIngress {
   readonly ingress: Ingress
@@ -44,23 +45,22 @@ export function settingDoubt(unknown: UnknownSettings, problem: Problem): Doubt 
     return {
       ...cause,
       what: `${what} only if it is ingress-ts without --allow-unsafe-snippet-directives`,
-      fix: "add the controller's workload to the input, or that flag to a scenario's flags or an environment's controller.flags",
+      reason: missingSetting({ name: 'flag', flag: 'allow-unsafe-snippet-directives', value: 'true' }),
+      fix: "add the controller's workload to the input",
     }
-  const fix =
-    "add the controller's ConfigMap to the input, or its settings to a scenario's configMap or an environment's controller.config"
+  const needing = (keys: readonly string[]): Pick<Doubt, 'reason' | 'fix'> => ({
+    reason: missingObject({ kind: 'ConfigMap' }, { name: 'configMap', keys }),
+    fix: "add the controller's ConfigMap to the input",
+  })
   if (isSnippet && effect === 'ignored' && unknown.namedConfigMap)
     return {
       ...cause,
       what: `the controller ignores a snippet of ${printRef(object)} without allow-snippet-annotations`,
-      fix,
+      ...needing(['allow-snippet-annotations']),
     }
   if (needsSetting === undefined || !unknown.configMap) return undefined
-  const keys = isSnippet ? `allow-snippet-annotations and ${needsSetting}` : needsSetting
-  return {
-    ...cause,
-    what: `${what} under its default settings (${keys}; see controller.config of kubewire.yaml)`,
-    fix,
-  }
+  const keys = isSnippet ? ['allow-snippet-annotations', needsSetting] : [needsSetting]
+  return { ...cause, what: `${what} under its default settings (${keys.join(' and ')})`, ...needing(keys) }
 }
 
 /** Returns the Ingresses that only unknown settings reject or deny, and those of doubtful namespaces. */
@@ -120,7 +120,7 @@ export function resolveWatchedNamespaces(
     else
       doubts.set(name, {
         what: `another controller of the same class watches namespace ${name}`,
-        fix: 'give its --watch-namespace and --configmap',
+        reason: missingSetting({ name: 'flag', flag: 'watch-namespace', value: name }),
       })
   }
   const watchNamespaceSelector = unwatched.length > 0 ? `${nameLabel} notin (${unwatched.join()})` : ''
@@ -134,15 +134,15 @@ function watches(
 ): boolean | Doubt {
   const value = watchNamespace || watchNamespaceSelector
   if (!value) return true
-  const flag = watchNamespace ? '--watch-namespace' : '--watch-namespace-selector'
-  const what = `it is not known whether ${flag}=${value} includes namespace ${name}`
-  if (value.includes('$'))
-    return { what, fix: "give the flag's value in a scenario's flags, or an environment's controller.flags" }
+  const flag = watchNamespace ? 'watch-namespace' : 'watch-namespace-selector'
+  const what = `it is not known whether --${flag}=${value} includes namespace ${name}`
+  if (value.includes('$')) return { what, reason: missingSetting({ name: 'flag', flag, value: 'VALUE' }) }
   if (watchNamespace) return watchNamespace === name
   const selector = parseSelector(value) ?? []
   const namespace = input.objects.findLast(({ kind, metadata }) => kind === 'Namespace' && metadata?.name === name)
   const hasLabels = namespace !== undefined || hasAllOfKind(input, isComplete, 'Namespace')
   const decidable = selector.filter(({ key }) => hasLabels || key === nameLabel)
   if (!matchesSelector(decidable, { ...namespace?.metadata?.labels, [nameLabel]: name })) return false
-  return decidable.length === selector.length || { what, fix: `add Namespace ${name} to the input` }
+  const reason = missingObject({ kind: 'Namespace', name }, { name: 'complete' })
+  return decidable.length === selector.length || { what, reason, fix: `add Namespace ${name} to the input` }
 }

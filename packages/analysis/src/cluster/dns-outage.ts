@@ -1,11 +1,12 @@
 // Finds reasons why the queries of Pods do not reach the cluster zone, although the Corefile has no error.
 
 import type { ServerPlan } from '@kubewire/dns-core/corefile'
-import { type KubeObject, printRef, refOf } from '@kubewire/kube-model'
+import { type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import type { Input } from '../input/input.ts'
 import { type ClusterCorefile, planCorefile } from './corefile.ts'
 import type { Doubt } from './doubt.ts'
+import { invalidField } from './doubt-reason.ts'
 
 interface Workload extends KubeObject {
   readonly spec?: { readonly replicas?: number }
@@ -26,6 +27,8 @@ const containersOf = (workload: KubeObject) => podSpecOf(workload).containers ??
 const volumeOf = (workload: KubeObject, name: string) =>
   [podSpecOf(workload).volumes].flat().find((volume) => volume?.configMap?.name === name)?.configMap
 
+const causeAt = (object: ObjectRef, field: string) => ({ object, field, reason: invalidField(field) })
+
 /** The result is a doubt, not a failure, because a server that is not in the input may answer instead. */
 export function findDnsOutage(input: Input, { corefile, source }: ClusterCorefile): Doubt | undefined {
   const name = source?.name ?? 'coredns'
@@ -35,14 +38,14 @@ export function findDnsOutage(input: Input, { corefile, source }: ClusterCorefil
   const [first] = servers
   if (first && servers.every(({ spec }) => spec?.replicas === 0)) {
     const object = refOf(first)
-    return { what: `${printRef(object)} has no replicas`, fix: 'scale it up', object, field: 'spec.replicas' }
+    return { what: `${printRef(object)} has no replicas`, fix: 'scale it up', ...causeAt(object, 'spec.replicas') }
   }
   if (source === undefined) return missingKeyDoubt(input, servers)
 
   const { value: plans, failure } = planCorefile(corefile)
   const blocks = plans.filter(({ facts }) => facts.directives.includes('kubernetes'))
   if (failure !== undefined || blocks.length === 0) return undefined
-  const cause = { object: source, field: 'data.Corefile' }
+  const cause = causeAt(source, 'data.Corefile')
   const exposed = blocks.filter((block) => !isLoopbackOnly(block))
   if (exposed.length === 0)
     return { ...cause, what: 'CoreDNS serves the cluster zone only on loopback', fix: 'remove bind' }
@@ -79,5 +82,5 @@ function missingKeyDoubt({ snapshot }: Input, servers: readonly Workload[]): Dou
     containersOf(server).some(({ args }) => String(args).includes('/etc/coredns/Corefile'))
   if (configMap === undefined || !servers.some(needsKey)) return undefined
   const object = refOf(configMap, 'ConfigMap')
-  return { what: `${printRef(object)} has no key Corefile`, fix: 'add the key', object, field: 'data' }
+  return { what: `${printRef(object)} has no key Corefile`, fix: 'add the key', ...causeAt(object, 'data') }
 }

@@ -7,13 +7,16 @@ import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { placeholderPattern } from '../input/repository-files.ts'
 import { endpointSlicesOf } from '../input/slices-of.ts'
+import { type DoubtReason, invalidField, missingObject } from './doubt-reason.ts'
+import { printRemedy, type RemedySyntax } from './remedy.ts'
 
 /** Why a simulated answer rests on a guess. Neither an assertion about it nor the negation passes. */
 export interface Doubt {
   readonly what: string
-  /** Names the setting or object that would decide the answer. */
-  readonly fix: string
-  readonly object?: ObjectRef
+  readonly reason: DoubtReason
+  /** What to change or try. It names no setting, because `printRemedy` adds that from `reason`. */
+  readonly fix?: string
+  readonly object?: ObjectRef | undefined
   readonly field?: string
   readonly message?: string
   /** True if an assertion that expects exactly the simulated answer still passes, because it states the missing fact. */
@@ -27,9 +30,9 @@ export interface KnownObjects {
 }
 
 /** Prints the first doubt that leaves an assertion undecided. `isMet` says whether the simulated answer satisfies it. */
-export function whyUndecided(doubts: readonly Doubt[], isMet = false): string | undefined {
+export function whyUndecided(doubts: readonly Doubt[], syntax: RemedySyntax, isMet = false): string | undefined {
   const doubt = doubts.find(({ allowsExpected }) => !(allowsExpected && isMet))
-  return doubt && `${doubt.what}; ${doubt.fix}`
+  return doubt && `${doubt.what}; ${printRemedy(doubt.fix, doubt.reason, syntax)}`
 }
 
 const rejectionsOf = memoizeByIdentity((problems: Input['problems']) =>
@@ -46,6 +49,7 @@ export function invalidObjectDoubts({ input }: KnownObjects, objects: readonly O
     .flatMap((object) => rejectionsOf(input.problems).get(printRef(object)) ?? [])
     .map(({ object, path: field, message }) => ({
       what: `the API server rejects ${printRef(object)}: ${field}: ${message}`,
+      reason: invalidField(field),
       fix: 'correct the field',
       object,
       field,
@@ -65,14 +69,21 @@ export function unknownPodDoubts({ input, isComplete }: KnownObjects, object: Ob
     if (type === 'ExternalName' || selectsPods || endpointSlicesOf(snapshot, service).length > 0) return []
   }
   const what = `the Pods of ${printRef(object)} are not in the files`
-  return [{ what, fix: 'pass isComplete if there are none, or add their workload', object, allowsExpected: true }]
+  const reason = missingObject({ ...object, kind: 'Pod' }, { name: 'complete' })
+  return [{ what, reason, fix: 'add their workload', object, allowsExpected: true }]
 }
 
-/** Doubts any denial, if a subdirectory with networking objects was not read. */
+/** Doubts any denial, if a subdirectory that cannot be simulated has networking objects. */
 export function denialDoubts({ input, isComplete }: KnownObjects): readonly Doubt[] {
   if (isComplete) return []
-  return (input.unreadSubdirectories ?? []).map((directory) => ({
-    what: `the subdirectory ${directory} was not read, and its objects may allow this`,
+  return (input.unreadSubdirectories ?? []).map((directory) => subdirectoryDoubt(directory, 'may allow this'))
+}
+
+/** @param effect - what the subdirectory's objects do to the answer */
+export function subdirectoryDoubt(directory: string, effect: string): Doubt {
+  return {
+    what: `the subdirectory ${directory} was not read, and its objects ${effect}`,
+    reason: missingObject({ kind: 'directory', name: directory }),
     fix: 'list it under manifests or, if it is not deployed, list the files instead of their directory',
-  }))
+  }
 }

@@ -1,8 +1,9 @@
 // What the input says about the addresses of Pods, and the nodes on which they run.
 
-import { type Cidr, type ClusterSnapshot, ipOf, type Labels, parseCidr } from '@kubewire/kube-model'
+import { type Cidr, type ClusterSnapshot, ipOf, keyOf, type Labels, parseCidr } from '@kubewire/kube-model'
 import { usualPodCidrs } from '@kubewire/kube-model/internal'
 import type { KnownPod } from '../input/known-pods.ts'
+import { valuesAt } from '../input/values-at.ts'
 import type { KnownObjects } from './doubt.ts'
 
 const parseCidrs = (texts: readonly string[]): readonly Cidr[] => texts.flatMap((text) => parseCidr(text) ?? [])
@@ -40,15 +41,58 @@ export function samplePodAddress({ pods: [network] }: ClusterNetworks): string {
 interface Scheduling {
   readonly nodeName?: string
   readonly nodeSelector?: Labels
-  readonly affinity?: { readonly nodeAffinity?: { readonly requiredDuringSchedulingIgnoredDuringExecution?: object } }
 }
 
-/** Reports whether the scheduler decides where a Pod runs. A DaemonSet that every node satisfies runs on all of them. */
+const requiredAffinityPath = 'affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution'
+
+/**
+ * Reports whether the scheduler decides where a Pod runs. A DaemonSet's Pod is certain if its node satisfies the node
+ * selector and the required affinity. Of a node that is not in the input, only the operating system is assumed.
+ */
 export function isPlacementInvented({ nodes }: ClusterSnapshot, pod: KnownPod): boolean {
-  const { nodeName, nodeSelector = {}, affinity }: Scheduling = pod.spec
+  const { nodeName, nodeSelector = {} }: Scheduling = pod.spec
   if (nodeName !== undefined) return false
-  if (pod.ref.kind !== 'DaemonSet' || affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution)
-    return true
-  const labels: Labels = { 'kubernetes.io/os': 'linux', ...nodes.get(pod.nodeName ?? '')?.metadata?.labels }
-  return Object.entries(nodeSelector).some(([key, value]) => labels[key] !== value)
+  if (pod.ref.kind !== 'DaemonSet') return true
+  const node = nodes.get(pod.nodeName ?? '')
+  const labels: Labels = { 'kubernetes.io/os': 'linux', ...node?.metadata?.labels }
+  if (Object.entries(nodeSelector).some(([key, value]) => labels[key] !== value)) return true
+  const satisfies = (requirement: unknown, values: Labels): boolean => {
+    const [key] = valuesAt(requirement, 'key').map(String)
+    return key !== undefined && (node !== undefined || key in values) && satisfiesRequirement(values[key], requirement)
+  }
+  const fields: Labels = node ? { 'metadata.name': keyOf(node) } : {}
+  const matchesTerm = (term: unknown): boolean => {
+    const results = [
+      ...valuesAt(term, 'matchExpressions').map((requirement) => satisfies(requirement, labels)),
+      ...valuesAt(term, 'matchFields').map((requirement) => satisfies(requirement, fields)),
+    ]
+    // An empty term matches no node.
+    return results.length > 0 && results.every(Boolean)
+  }
+  return valuesAt(pod.spec, requiredAffinityPath).some(
+    (required) => !valuesAt(required, 'nodeSelectorTerms').some(matchesTerm),
+  )
 }
+
+/** Source: the field documentation of NodeSelectorRequirement. */
+function satisfiesRequirement(value: string | undefined, requirement: unknown): boolean {
+  const values = valuesAt(requirement, 'values').map(String)
+  switch (valuesAt(requirement, 'operator')[0]) {
+    case 'In':
+      return value !== undefined && values.includes(value)
+    case 'NotIn':
+      return value === undefined || !values.includes(value)
+    case 'Exists':
+      return value !== undefined
+    case 'DoesNotExist':
+      return value === undefined
+    case 'Gt':
+      return integerOf(value) > integerOf(values[0])
+    case 'Lt':
+      return integerOf(value) < integerOf(values[0])
+    default:
+      return false
+  }
+}
+
+const integerOf = (text = ''): number => (/^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN)

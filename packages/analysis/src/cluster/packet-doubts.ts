@@ -1,10 +1,11 @@
 // Says when one node's simulated Service rules do not show where a real packet goes.
 
-import { contains, parseCidr, parseIp, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { contains, type ObjectRef, parseCidr, parseIp, printRef, refOf, type Service } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { endpointSlicesOf, usableEndpoints } from '../input/slices-of.ts'
 import { type Doubt, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
+import { missingObject } from './doubt-reason.ts'
 import { isPlacementInvented } from './networks.ts'
 
 /** The first packet of a connection. */
@@ -27,8 +28,16 @@ export function packetDoubts(known: KnownObjects, packet: TestedPacket): readonl
     if (!isLocal || !hasInventedPlacement(known.input, service)) return doubts
     if (address === 'loadBalancer' && isOutsideSourceRanges(service, packet)) return doubts
     const what = `${printRef(object)} has ${policy}: Local, and the nodes of its Pods are not known`
-    return [...doubts, { what, fix: 'add its Pods or an EndpointSlice, with nodeName', object }]
+    return [...doubts, { what, ...unknownPlacement(object), object }]
   })
+}
+
+/** A Pod without `ownerReferences` would join the invented Pods of its workload instead of replacing them. */
+export function unknownPlacement(service: ObjectRef): Required<Pick<Doubt, 'reason' | 'fix'>> {
+  return {
+    reason: missingObject({ ...service, kind: 'Pod' }),
+    fix: 'add the Pods of both ends, each with nodeName and with ownerReferences that name its workload',
+  }
 }
 
 function matchAddress(

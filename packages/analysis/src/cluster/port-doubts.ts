@@ -7,6 +7,7 @@ import { commandArgsOf, declaredPorts } from '../input/pod-ports.ts'
 import { valuesAt } from '../input/values-at.ts'
 import type { InferredController } from './controllers.ts'
 import type { Doubt } from './doubt.ts'
+import { invalidField } from './doubt-reason.ts'
 
 /** A controller with one of its Pods, and the Services that select it. */
 export interface ExposedController {
@@ -51,6 +52,7 @@ function doubtAbout(service: Service, what: string, fix: string): Doubt {
   const object = refOf(service, 'Service')
   return {
     what: `${printRef(object)} ${what}`,
+    reason: invalidField('spec.ports'),
     fix: `${fix}, or ask for the URL that a proxy in front of it requests`,
     object,
     field: 'spec.ports',

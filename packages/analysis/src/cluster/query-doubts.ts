@@ -6,20 +6,21 @@ import type { Input } from '../input/input.ts'
 import type { MountedCorefile } from './corefile.ts'
 import { createClusterDns, plainDnsListener } from './dns-server.ts'
 import { type Doubt, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
+import { missingObject, unsimulated } from './doubt-reason.ts'
 
 export interface TestedQuery {
   /** `NAME [TYPE]`. */
   readonly question: string
   /** True if the test expects the addresses of a Service or Pod, which no upstream has. */
   readonly namesObject?: boolean | undefined
-  /** True if the query does not go through the cluster's Corefile. */
-  readonly hasOwnCorefile?: boolean
+  /** Set if the query does not go through the cluster's Corefile. The `default` one stands in for the cluster's server. */
+  readonly corefile?: 'own' | 'default' | undefined
 }
 
 export async function queryDoubts(
   known: KnownObjects,
   corefile: MountedCorefile,
-  { question, namesObject, hasOwnCorefile }: TestedQuery,
+  { question, namesObject, corefile: otherCorefile }: TestedQuery,
 ): Promise<readonly Doubt[]> {
   const { input } = known
   const [name = '', type = 'A'] = question.trim().split(/\s+/)
@@ -29,15 +30,25 @@ export async function queryDoubts(
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'
     return [...invalidObjectDoubts(known, [object]), ...(isHeadless ? unknownPodDoubts(known, object) : [])]
   }
-  if (hasOwnCorefile) return []
+  if (otherCorefile !== undefined) return []
   const { outcome, steps = [] } = await traceQuery(input, corefile, name, type)
   if (outcome === 'forwarded')
     return namesObject
       ? []
-      : [{ what: 'the query is forwarded to a server outside the cluster', fix: 'query that server' }]
+      : [
+          {
+            what: 'the query is forwarded to a server outside the cluster',
+            reason: unsimulated('upstream'),
+            fix: 'query that server',
+          },
+        ]
   if (!steps.some(isK8sGatewayNxdomain) || !input.objects.some(lacksStatus)) return []
   return [
-    { what: 'k8s_gateway takes addresses from the status of objects, which the files lack', fix: 'add the status' },
+    {
+      what: 'k8s_gateway takes addresses from the status of objects, which the files lack',
+      reason: missingObject({ kind: 'status' }),
+      fix: 'add the status',
+    },
   ]
 }
 

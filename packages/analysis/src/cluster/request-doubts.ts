@@ -15,6 +15,7 @@ import { vendorObjectForHost, vendorRoutesIn } from '../input/vendor-objects.ts'
 import { watchDoubts } from './controller-doubts.ts'
 import type { InferredController } from './controllers.ts'
 import { type Doubt, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
+import { missingSetting, type Setting } from './doubt-reason.ts'
 
 const hostOf = ({ host }: SimulatedRequest): string => host.replace(/\.?(?::\d+)?$/, '').toLowerCase()
 
@@ -48,13 +49,29 @@ function otherRouteDoubts(
   host: string,
   isServed: boolean,
 ): readonly Doubt[] {
-  const fix = 'use toReach or connections, or name the class to simulate with ingressClass or --ingress-class'
+  const fix = 'test the connection from end to end'
+  // Naming its class limits a test to this controller.
+  const ownClass: Setting = { name: 'flag', flag: 'ingress-class', value: model.options.ingressClass }
   const otherRule = findOtherControllerRule(snapshot, model, [...accepted, ...refused], host, isServed)
-  if (otherRule) return [{ what: `${otherRule} may serve ${host}`, fix }]
+  if (otherRule)
+    return [{ what: `${otherRule.description} may serve ${host}`, reason: missingSetting(flagFor(otherRule)), fix }]
   const vendorRoute = vendorObjectForHost(vendorRoutesIn(objects), host)
-  if (vendorRoute) return [{ what: `${printRef(refOf(vendorRoute))} names ${host} and is not evaluated`, fix }]
+  if (vendorRoute) {
+    const what = `${printRef(refOf(vendorRoute))} names ${host} and is not evaluated`
+    return [{ what, reason: missingSetting(ownClass), fix }]
+  }
   const unrendered = isServed ? undefined : skipped.find(mayHideObjects)
-  return unrendered ? [{ what: `${unrendered.name} is not rendered, and may serve ${host}`, fix }] : []
+  return unrendered
+    ? [{ what: `${unrendered.name} is not rendered, and may serve ${host}`, reason: missingSetting(ownClass), fix }]
+    : []
+}
+
+/** Returns the flag that makes the simulated controller serve another controller's rule. */
+function flagFor({ api, className }: NonNullable<ReturnType<typeof findOtherControllerRule>>): Setting {
+  if (api === 'Gateway') return { name: 'flag', flag: 'gateway-class', value: className ?? 'NAME' }
+  return className === undefined
+    ? { name: 'flag', flag: 'watch-ingress-without-class', value: 'true' }
+    : { name: 'flag', flag: 'ingress-class', value: className }
 }
 
 function backendDoubts(known: KnownObjects, decision: Decision): readonly Doubt[] {

@@ -26,6 +26,11 @@ export interface ClusterSettings {
   readonly assumesSnippets?: boolean
 }
 
+interface Expectation {
+  /** True if the test expects that nothing answers, which an object that was not read could disprove. */
+  readonly isDenial?: boolean
+}
+
 /** A cluster's objects with the settings of its daemons. Each part is resolved on first use. */
 export interface SimulatedCluster extends KnownObjects {
   networks(): ClusterNetworks
@@ -40,11 +45,11 @@ export interface SimulatedCluster extends KnownObjects {
   replacement(defaults?: readonly ControllerSetting[]): InferredController
   readonly doubts: {
     /** About a request to the main controller. */
-    request(request: SimulatedRequest): readonly Doubt[]
-    query(query: TestedQuery): Promise<readonly Doubt[]>
+    request(request: SimulatedRequest & Expectation): readonly Doubt[]
+    query(query: TestedQuery & Expectation): Promise<readonly Doubt[]>
     /** About any query to the cluster DNS. */
     dnsOutage(): Doubt | undefined
-    packet(packet: TestedPacket): readonly Doubt[]
+    packet(packet: TestedPacket & Expectation): readonly Doubt[]
     /** About an answer that relies on these objects. */
     objects(objects: readonly ObjectRef[]): readonly Doubt[]
     /** About a Service that has no endpoints. */
@@ -72,6 +77,7 @@ export function resolveCluster(input: Input, settings: ClusterSettings = {}): Si
     const configMap = other.optionsFromArgs?.configMap
     return configMap && shared.configMap ? controllerWith({ ...shared, ingressClass, configMap }) : other
   }
+  const ifDenial = ({ isDenial }: Expectation): readonly Doubt[] => (isDenial ? denialDoubts(known) : [])
   return {
     ...known,
     networks: once(() => resolveNetworks(known)),
@@ -84,13 +90,13 @@ export function resolveCluster(input: Input, settings: ClusterSettings = {}): Si
     ]),
     replacement: (defaults = []) => inferController(input, { userOptions: ingress, isComplete, defaults }),
     doubts: {
-      request: (request) => requestDoubts(known, controller(), request, isClassRequested),
+      request: (request) => [...requestDoubts(known, controller(), request, isClassRequested), ...ifDenial(request)],
       query: async (query) => {
-        const outage = query.hasOwnCorefile ? undefined : dnsOutage()
-        return outage ? [outage] : queryDoubts(known, dns().runnable, query)
+        const outage = query.corefile === 'own' ? undefined : dnsOutage()
+        return outage ? [outage] : [...(await queryDoubts(known, dns().runnable, query)), ...ifDenial(query)]
       },
       dnsOutage,
-      packet: (packet) => packetDoubts(known, packet),
+      packet: (packet) => [...packetDoubts(known, packet), ...ifDenial(packet)],
       objects: (objects) => invalidObjectDoubts(known, objects),
       endpoints: (service) => unknownPodDoubts(known, service),
       denial: () => denialDoubts(known),

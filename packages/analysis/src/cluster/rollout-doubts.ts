@@ -23,6 +23,7 @@ import { placeholderPattern } from '../input/repository-files.ts'
 import { valuesAt } from '../input/values-at.ts'
 import type { DoubtfulIngress } from './controller-doubts.ts'
 import type { Doubt } from './doubt.ts'
+import { invalidField } from './doubt-reason.ts'
 
 /** What the input has of the controller's installation. */
 interface Installation {
@@ -116,6 +117,7 @@ function webhookDoubt(ingress: Ingress, message: string): Doubt {
   const object = refOf(ingress, 'Ingress')
   return {
     what: `the admission webhook rejects ${printRef(object)}: ${message}`,
+    reason: invalidField('admission'),
     fix: "correct the Ingress, or the controller's settings",
     object,
   }
@@ -132,6 +134,7 @@ function snippetAnnotationDoubt(ingress: Ingress, { options, settings }: Model):
     if (error)
       return {
         what: `nginx rejects the ${key} of ${printRef(refOf(ingress, 'Ingress'))}: ${error}`,
+        reason: invalidField(key),
         fix: 'correct the snippet',
         field: `metadata.annotations["${nameOf(key)}"]`,
       }
@@ -147,6 +150,7 @@ function configMapSnippetDoubt({ options, settings }: Model): Doubt | undefined 
     if (error)
       return {
         what: `nginx rejects the ${key} of the controller's ConfigMap: ${error}`,
+        reason: invalidField(key),
         fix: 'correct the snippet',
         object: { kind: 'ConfigMap', namespace, name },
         field: `data["${key}"]`,

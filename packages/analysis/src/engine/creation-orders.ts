@@ -3,11 +3,13 @@
 // several creation orders. Each simulation returns hops, the steps of the connection, each with a verdict such as
 // `reaches`, `fails` or `unknown`.
 
+import { missingObject } from '../cluster/doubt-reason.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { otherCreationOrders, undatedContenders } from '../input/creation-orders.ts'
 import { printObjectRef } from '../input/environments.ts'
+import { combineAlternatives } from './combine-paths.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { combineAlternatives, type Hop, unknownHop, verdictOf } from './hop.ts'
+import { type Hop, unknownHop, verdictOf } from './hop.ts'
 
 /**
  * Calls `followRequest`, which simulates the request, for the input as given and for copies with other creation orders.
@@ -52,12 +54,16 @@ export function followInEachCreationOrder(
     .map(({ object }) => printObjectRef(object))
     .sort()
   const what = `it depends on which is older of ${contenderNames.slice(0, 5).join(', ')}${contenderNames.length > 5 ? ', …' : ''}`
-  const fix = 'remove the conflict, or ask a cluster'
-  const combinedHops = combineAlternatives([hops, ...hopsOfOtherOrders], what, fix)
+  const doubt = {
+    what,
+    reason: missingObject({ kind: 'creationTimestamp' }),
+    fix: 'remove the conflict, or ask a cluster',
+  }
+  const combinedHops = combineAlternatives([hops, ...hopsOfOtherOrders], doubt)
   if (distinctBackendSets.size === 1) return combinedHops
   const warning = `another backend may get the request: ${what}`
   if (comparison === 'verdict-and-backends' && verdictOf(combinedHops) === 'reaches')
-    return [...combinedHops, unknownHop('route', { what: warning, fix })]
+    return [...combinedHops, { ...unknownHop('route', { ...doubt, what: warning }), doubtsPath: true }]
   context.notes.add(warning)
   return combinedHops
 }

@@ -3,6 +3,8 @@
 // `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
 
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { invalidField, unsimulated } from '../cluster/doubt-reason.ts'
+import { printRemedy } from '../cluster/remedy.ts'
 import type { SimulatedCluster } from '../cluster/resolve-cluster.ts'
 import { type Input, isUnreadableInput } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
@@ -11,15 +13,7 @@ import { resolveClients } from './clients/resolve-clients.ts'
 import { followInEachCreationOrder } from './creation-orders.ts'
 import { simulateDnsLookup } from './dns/look-up.ts'
 import type { ExplainContext } from './explain-context.ts'
-import {
-  bestByVerdict,
-  type Diagnosis,
-  decidingHop,
-  type Hop,
-  type HopWithCandidateFixes,
-  unknownHop,
-  verdictOf,
-} from './hop.ts'
+import { bestByVerdict, type Diagnosis, decidingHop, type EngineHop, type Hop, unknownHop, verdictOf } from './hop.ts'
 import { runPlan } from './hops.ts'
 import { nextStep, type PendingStep, type StepPlan, splitTraffic } from './plan.ts'
 import { parseConnectionTarget, type Question } from './read-question.ts'
@@ -95,6 +89,7 @@ export function accountForUnreadInput({ input, doubts }: SimulatedCluster, hops:
     return asUnknown(
       unknownHop('client', {
         what: `${alteringSkippedPart.name} may decide: ${alteringSkippedPart.why}`,
+        reason: unsimulated('unrendered part'),
         fix: 'ask a cluster',
       }),
     )
@@ -112,7 +107,8 @@ export function accountForUnreadInput({ input, doubts }: SimulatedCluster, hops:
     what: `${printRef(problem.object)} cannot be read and may decide: ${problem.message}`,
     object: problem.object,
     field: problem.path,
-    fix: 'correct it, or leave it out with --exclude',
+    reason: invalidField(problem.path),
+    fix: 'correct it, or exclude its file',
   })
   // With this code, a kustomize overlay failed to render and only its base was read. The overlay may fix a failure in
   // that base, so failures become `unknown` too.
@@ -127,12 +123,13 @@ export function accountForUnreadInput({ input, doubts }: SimulatedCluster, hops:
  * @param description - A description of the connection, which starts the summary line.
  */
 export function buildDiagnosis(
-  { input, notes, unverifiedNotes, reachedBackends }: ExplainContext,
+  { input, options: { syntax = 'library' }, notes, unverifiedNotes, reachedBackends }: ExplainContext,
   description: string,
-  path: readonly HopWithCandidateFixes[],
+  path: readonly EngineHop[],
 ): Diagnosis {
-  // Drop the candidate fixes, which are internal, and add the file position of each cause.
-  const hops = path.map(({ candidateFixes: _, ...hop }): Hop => {
+  const hops = path.map(({ candidateFixes: _fixes, backend: _backend, otherPaths: _paths, doubt, ...fields }): Hop => {
+    const isUndecided = doubt !== undefined && fields.verdict === 'unknown'
+    const hop = isUndecided ? { ...fields, fix: printRemedy(fields.fix, doubt, syntax) } : fields
     const { cause } = hop
     const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
     return cause && position ? { ...hop, cause: { ...cause, position } } : hop
@@ -159,8 +156,8 @@ export function buildDiagnosis(
 function notesOnIgnoredInput({ objects, skipped = [] }: Input): readonly string[] {
   const notes: string[] = []
   const meshObjects = objects
-    .filter(isVendorNetworking)
     .filter(({ apiVersion }) => /networking\.istio|security\.istio|linkerd/.test(apiVersion ?? ''))
+    .filter(isVendorNetworking)
     .map((object) => printRef(refOf(withDefaultNamespace(object))))
   if (meshObjects.length > 0)
     notes.push(`not evaluated: ${meshObjects.length} service mesh objects, such as ${meshObjects[0]}`)

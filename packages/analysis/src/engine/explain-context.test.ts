@@ -10,7 +10,7 @@ import { externalAddresses, externalDnsHostnames } from './service/service-addre
 describe('a Service that the input lacks', () => {
   const [fails, unknown] = ['fails at service: Service', 'unknown at service: Service']
   itAnswers([deployment('client')], { from: 'deploy/client', to: 'svc/web:80' }, [
-    ['may be in other files', [], {}, `${unknown} web`, { says: /web is not in the files$/, fix: /--complete/ }],
+    ['may be in other files', [], {}, `${unknown} web`, { says: /web is not in the files$/, fix: /isComplete: true/ }],
     [
       'does not exist if the files are complete',
       [],

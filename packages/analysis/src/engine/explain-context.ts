@@ -4,8 +4,10 @@
 
 import { type ClusterSnapshot, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Corefile } from '../cluster/corefile.ts'
+import { missingObject } from '../cluster/doubt-reason.ts'
+import type { RemedySyntax } from '../cluster/remedy.ts'
 import { resolveCluster, type SimulatedCluster } from '../cluster/resolve-cluster.ts'
-import { completenessAdvice, hasAllOfKind } from '../input/completeness.ts'
+import { hasAllOfKind, notInInput } from '../input/completeness.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type PodIndex, podIndex } from '../input/pod-index.ts'
@@ -32,6 +34,12 @@ export interface ExplainOptions {
   readonly corefile?: Corefile | undefined
 }
 
+/** The options that the project's own entry points pass. */
+export interface EngineOptions extends ExplainOptions {
+  /** Default: `library`. */
+  readonly syntax?: RemedySyntax
+}
+
 /**
  * The context for explaining one connection: the input, its indexes, and the notes and backends that the steps collect.
  */
@@ -39,7 +47,7 @@ export interface ExplainContext {
   readonly cluster: SimulatedCluster
   readonly input: Input
   readonly snapshot: ClusterSnapshot
-  readonly options: ExplainOptions
+  readonly options: EngineOptions
   readonly pods: PodIndex
   readonly policies: PolicyIndex
   readonly notes: Set<string>
@@ -62,7 +70,7 @@ export interface ExplainContext {
  */
 export function createExplainContext(
   originalInput: Input,
-  options: ExplainOptions,
+  options: EngineOptions,
   question: { readonly credentials?: unknown } = {},
 ): ExplainContext {
   const isComplete = options.isComplete === true
@@ -113,6 +121,7 @@ export function missingObjectHop(
     return unknownHop(stage, {
       what: `${printRef(ref)} belongs to the cluster, and is not in the files`,
       object: ref,
+      reason: missingObject(ref),
       fix: 'ask a cluster',
     })
   if (context.inputHasAll(ref.kind, ref.namespace))
@@ -120,6 +129,6 @@ export function missingObjectHop(
   return unknownHop(stage, {
     what: `${printRef(ref)} ${context.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
     object: ref,
-    fix: completenessAdvice(context.input, ref.kind, ref.namespace),
+    ...notInInput(context.input, ref),
   })
 }

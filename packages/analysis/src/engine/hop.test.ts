@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
+import { combineAlternatives, combineTrafficShares } from './combine-paths.ts'
 import {
-  combineAlternatives,
-  combineTrafficShares,
   continueUnlessFailed,
   decidingHop,
   failingHop,
@@ -10,6 +9,8 @@ import {
   unknownHop,
   verdictOf,
 } from './hop.ts'
+
+const doubt = { what: 'either', fix: 'choose', reason: { kind: 'unsimulated', feature: 'DNS' } }
 
 const web = { kind: 'Service', namespace: 'default', name: 'web' }
 const trouble = (what) => ({ what, fix: `fix ${what}`, candidateFixes: [{ instruction: what, changedObject: {} }] })
@@ -67,7 +68,7 @@ it.each([
   ['reaches partly', 'unknown', /^either.*#1$/, 'choose'],
   ['reaches unknown fails', 'unknown', /^either.*#2$/, 'choose'],
 ])('a connection that takes one of "%s": %s', (verdicts, verdict, what, fix) => {
-  const [first, second] = combineAlternatives(pathsOf(verdicts), 'either', 'choose')
+  const [first, second] = combineAlternatives(pathsOf(verdicts), doubt)
   expect([first.verdict, second.verdict, second.what, second.fix]).toEqual([
     'reaches',
     verdict,
@@ -77,11 +78,11 @@ it.each([
 })
 
 it('a fault that may not be on the way has no fix to try', () => {
-  expect(combineAlternatives(pathsOf('reaches fails'), 'either', 'choose')[1].candidateFixes).toEqual([])
+  expect(combineAlternatives(pathsOf('reaches fails'), doubt)[1].candidateFixes).toEqual([])
 })
 
 it('no ways are no hops', () => {
-  expect([combineTrafficShares([], 'endpoints'), combineAlternatives([], 'either', 'choose')]).toEqual([[], []])
+  expect([combineTrafficShares([], 'endpoints'), combineAlternatives([], doubt)]).toEqual([[], []])
 })
 
 it('a hop has only the keys that apply, since it is printed as JSON', () => {

@@ -1,8 +1,10 @@
 // The result types of `explain`, the command that predicts whether a connection arrives. A connection's path is a list
-// of hops, each one step such as DNS or a NetworkPolicy check. This file also builds hops, and combines hops and
-// alternative paths into one verdict. The "input" is the objects that were read from manifests or from a cluster.
+// of hops, each one step such as DNS or a NetworkPolicy check. This file also builds hops, and derives a
+// path's verdict, doubts and backends. The "input" is the objects that were read from manifests or from a cluster.
 
 import type { Explanation, ObjectRef, Position } from '@kubewire/kube-model'
+import type { Doubt } from '../cluster/doubt.ts'
+import type { DoubtReason } from '../cluster/doubt-reason.ts'
 import type { CandidateFix } from './edit.ts'
 
 /**
@@ -46,7 +48,7 @@ export interface Hop {
   readonly ranges?: readonly string[]
   /** The directive of an nginx snippet that cannot be simulated, if that makes the verdict `unknown`. */
   readonly directive?: string
-  /** True if the cluster may have other objects than those of the path, so that its backends are unknown too. */
+  /** True if other objects than those of the path may route the connection, so that its backends are unknown. */
   readonly doubtsPath?: boolean
 }
 
@@ -112,11 +114,23 @@ export interface HopProblem extends Pick<Hop, 'needsLogin' | 'ranges'> {
   readonly steps?: readonly Explanation[]
 }
 
-/** A hop whose candidate fixes have not been simulated yet. */
-export type HopWithCandidateFixes = Hop & Pick<HopProblem, 'candidateFixes'>
+/** A Service to which a connection is sent. `port` is the number or name of the Service's port, if that is known. */
+export interface RoutedBackend {
+  readonly service: ObjectRef
+  readonly port?: string | number | undefined
+}
+
+/** A hop with what only the engine uses. `buildDiagnosis` removes these fields. */
+export interface EngineHop extends Hop, Pick<HopProblem, 'candidateFixes'> {
+  /** Why the verdict is `unknown` or, with `doubtsPath`, why the backend is. */
+  readonly doubt?: DoubtReason
+  readonly backend?: RoutedBackend
+  /** On the last hop of a fork: the branches that are not reported. */
+  readonly otherPaths?: readonly (readonly EngineHop[])[]
+}
 
 /** Creates a hop at which the connection fails. */
-export function failingHop(stage: Hop['stage'], problem: HopProblem): HopWithCandidateFixes {
+export function failingHop(stage: Hop['stage'], problem: HopProblem): EngineHop {
   const { what, object, field = '', message = what, fix, candidateFixes = [], steps, needsLogin, ranges } = problem
   const cause = { ...(object === undefined ? {} : { object }), field, message }
   return {
@@ -131,8 +145,34 @@ export function failingHop(stage: Hop['stage'], problem: HopProblem): HopWithCan
 }
 
 /** Creates a hop whose outcome cannot be determined from the input. */
-export function unknownHop(stage: Hop['stage'], problem: HopProblem): Hop {
+export function unknownHop(stage: Hop['stage'], doubt: Omit<HopProblem, 'fix'> & Doubt): EngineHop {
+  return { ...failingHop(stage, { fix: '', ...doubt }), verdict: 'unknown', doubt: doubt.reason }
+}
+
+/** Creates a hop for what `--probe` observed, if that is not certainly a failure. */
+export function inconclusiveHop(stage: Hop['stage'], problem: HopProblem): Hop {
   return { ...failingHop(stage, problem), verdict: 'unknown' }
+}
+
+/** Turns a failure that is not certain into an `unknown` hop. */
+export function weakenHop(hop: Hop, { reason, fix = '' }: Pick<Doubt, 'reason' | 'fix'>): EngineHop {
+  return { ...hop, verdict: 'unknown', doubt: reason, fix, candidateFixes: [] }
+}
+
+/** Returns the hops that have a doubt, also those of the branches that are not reported. */
+export function doubtfulHops(hops: readonly EngineHop[]): readonly EngineHop[] {
+  return hops.flatMap((hop) => [...(hop.doubt ? [hop] : []), ...(hop.otherPaths ?? []).flatMap(doubtfulHops)])
+}
+
+/** Returns the Service ports that the last routing step leads to, in all branches that do not fail. */
+export function backendsOf(hops: readonly EngineHop[]): readonly RoutedBackend[] {
+  const lastRouting = hops.findLastIndex(({ stage }) => stage === 'route')
+  return hops
+    .slice(Math.max(lastRouting, 0))
+    .flatMap(({ backend, otherPaths = [] }) => [
+      ...(backend ? [backend] : []),
+      ...otherPaths.filter((path) => verdictOf(path) !== 'fails').flatMap(backendsOf),
+    ])
 }
 
 /**
@@ -162,66 +202,7 @@ export function bestByVerdict<T extends { readonly hops: readonly Hop[] }>(paths
     .find(Boolean)
 }
 
-/**
- * Returns the Services to which the request is sent, as `svc/NAMESPACE/NAME`. Includes Services that are not in the
- * input. The list is empty if the verdict is `fails`, or if the request may go elsewhere.
- */
-export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
-  if (verdict === 'fails' || hops.some(({ directive, doubtsPath }) => directive !== undefined || doubtsPath)) return []
-  // `backends` may omit a Service that is missing from the input, but the hops after the last routing step name it.
-  const afterRoute = hops
-    .slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1)
-    .flatMap(({ objects }) => objects)
-  const services = [
-    ...backends.flatMap(({ service }) => service ?? []),
-    ...afterRoute.filter(({ kind }) => kind === 'Service'),
-  ]
-  return services.map(({ namespace, name }) => `svc/${namespace}/${name}`)
-}
-
 /** Appends `rest()` to a path, unless the path has already failed. */
 export function continueUnlessFailed<T>(hops: readonly Hop[], rest: () => readonly T[]): readonly (Hop | T)[] {
   return verdictOf(hops) === 'fails' ? hops : [...hops, ...rest()]
-}
-
-/**
- * Combines paths that each carry a share of the connections, such as one for each endpoint. Returns the worst path, in
- * the order `fails`, `partly`, `unknown`, `reaches`. If only some paths fail, the failing hops of the result become
- * `partly`, or `unknown` if every path that does not fail is `unknown`.
- *
- * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
- */
-export function combineTrafficShares(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
-  const withVerdict = (verdict: Verdict): readonly (readonly Hop[])[] =>
-    paths.filter((hops) => verdictOf(hops) === verdict)
-  const failingPaths = withVerdict('fails')
-  const unknownPaths = withVerdict('unknown')
-  const [failing] = failingPaths
-  if (failing === undefined) return withVerdict('partly')[0] ?? unknownPaths[0] ?? paths[0] ?? []
-  if (failingPaths.length === paths.length) return failing
-  const areOthersUnknown = failingPaths.length + unknownPaths.length === paths.length
-  return failing.map((hop): Hop => {
-    if (hop.verdict !== 'fails') return hop
-    const what = `for ${failingPaths.length} of ${paths.length} ${noun}, ${hop.what}`
-    if (!areOthersUnknown) return { ...hop, verdict: 'partly', what }
-    const reason = decidingHop(unknownPaths[0] ?? [])?.what
-    return { ...hop, verdict: 'unknown', what: `${what}; the others are not known: ${reason}`, failsForSome: true }
-  })
-}
-
-/**
- * Combines alternative paths when the input does not show which one is taken. If their verdicts differ, returns the
- * first failing path, or else the first that is not `reaches`, with its `fails` and `partly` hops changed to `unknown`.
- * For those hops, `what` says what is not known, and `fix` says how to find out.
- */
-export function combineAlternatives(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {
-  const [first = []] = paths
-  if (paths.every((hops) => verdictOf(hops) === verdictOf(first))) return first
-  const worst =
-    paths.find((hops) => verdictOf(hops) === 'fails') ?? paths.find((hops) => verdictOf(hops) !== 'reaches') ?? first
-  return worst.map((hop) =>
-    hop.verdict === 'fails' || hop.verdict === 'partly'
-      ? { ...hop, verdict: 'unknown', what: `${what}; in one case, ${hop.what}`, fix, candidateFixes: [] }
-      : hop,
-  )
 }

@@ -5,11 +5,13 @@
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { InferredController } from '../cluster/controllers.ts'
+import type { Doubt } from '../cluster/doubt.ts'
 import type { LoadBalancerScope } from '../input/access.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import type { Direction, Flow, FlowEnd } from '../policy/network-policy.ts'
+import { combineAlternatives, combineTrafficShares } from './combine-paths.ts'
 import type { SimulatedLookup } from './dns/look-up.ts'
-import { combineAlternatives, combineTrafficShares, type Hop } from './hop.ts'
+import type { Hop } from './hop.ts'
 import type { ConnectionTarget } from './read-question.ts'
 import type { BackendReference, WebRequest } from './web/web-request.ts'
 
@@ -181,12 +183,9 @@ export function splitTraffic(branches: readonly StepPlan[], noun: string): Fork 
   return { branches, join: (paths) => combineTrafficShares(paths, noun) }
 }
 
-/**
- * Creates a fork for alternatives when the input does not show which one applies. If their verdicts differ, the result
- * is `unknown`, with `what` and `fix` as its explanation.
- */
-export function forkAlternatives(branches: readonly StepPlan[], what: string, fix: string): Fork {
-  return { branches, join: (paths) => combineAlternatives(paths, what, fix) }
+/** Creates a fork for alternatives when the input does not show which one applies. */
+export function forkAlternatives(branches: readonly StepPlan[], doubt: Doubt): Fork {
+  return { branches, join: (paths) => combineAlternatives(paths, doubt) }
 }
 
 /** Creates a fork that runs `plan`, and continues with the plan that `then` builds from its hops. */

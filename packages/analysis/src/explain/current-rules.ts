@@ -10,10 +10,11 @@ import { printRef } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { uniqueByJsonKey } from '../diff/samples/clients.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
-import { type Diagnosis, decidingHop, routedServices } from '../engine/hop.ts'
+import { type Diagnosis, decidingHop } from '../engine/hop.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import { listPublications } from '../engine/web/publications.ts'
 import type { Input } from '../input/input.ts'
+import type { ConnectionAnswer } from './explain.ts'
 import { explainAuth } from './explain-auth.ts'
 import {
   type ClientResult,
@@ -69,6 +70,11 @@ export async function generateCurrentAssertions(input: Input, options: ExplainOp
     else if (auth?.kind === 'gap') assertions.uncoveredUrlNotes.push(auth.summary)
   }
   return { ...assertions, connections: [...uniqueByJsonKey(assertions.connections, (one) => one)] }
+}
+
+/** Returns the Services to which the request is certainly sent, as `svc/NAMESPACE/NAME`. */
+export function routedServices({ routedBackends = [] }: ConnectionAnswer): readonly string[] {
+  return routedBackends.map(({ service: { namespace, name } }) => `svc/${namespace}/${name}`)
 }
 
 /** Returns the fields with which an assertion of the scenario file describes a request from one client. */

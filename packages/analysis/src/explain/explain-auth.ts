@@ -2,10 +2,11 @@
 // the ingress controller.
 
 import { printRef } from '@kubewire/kube-model'
+import { unsimulated } from '../cluster/doubt-reason.ts'
 import { resolveClients } from '../engine/clients/resolve-clients.ts'
 import { followInEachCreationOrder } from '../engine/creation-orders.ts'
 import { accountForUnreadInput, buildDiagnosis } from '../engine/diagnosis.ts'
-import { createExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
+import { createExplainContext, type EngineOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, type Hop, unknownHop, verdictOf } from '../engine/hop.ts'
 import { runPlan } from '../engine/hops.ts'
 import { nextStep, splitTraffic } from '../engine/plan.ts'
@@ -25,7 +26,7 @@ export interface AuthCheckResult {
  *
  * @throws ArgumentError when the request is malformed, or its client is not in the input
  */
-export function explainAuth(source: Source, request: Question, options: ExplainOptions = {}): AuthCheckResult {
+export function explainAuth(source: Source, request: Question, options: EngineOptions = {}): AuthCheckResult {
   const question = { ...request, credentials: ['none'] }
   const target = parseConnectionTarget(question)
   const context = createExplainContext(toInput(source), options, question)
@@ -52,7 +53,13 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
     .flatMap(({ objects }) => objects.map(printRef))
     .find((name) => duplicateObjectRefs(context.input).has(name))
   const hops = multiplyDefined
-    ? [unknownHop('route', { what: `${multiplyDefined} has several definitions`, fix: 'name one environment' })]
+    ? [
+        unknownHop('route', {
+          what: `${multiplyDefined} has several definitions`,
+          reason: unsimulated('several definitions'),
+          fix: 'name one environment',
+        }),
+      ]
     : path
   return {
     authentication: inferAuthRequirement(hops),

@@ -3,9 +3,17 @@
 // file runs the steps for each environment (a directory, such as an overlay, with its own version of the objects), and
 // adds fixes, lint notes and assumptions.
 
+import { printRef } from '@kubewire/kube-model'
+import { unsimulated } from '../cluster/doubt-reason.ts'
+import { combineAlternatives } from '../engine/combine-paths.ts'
 import { accountForUnreadInput, buildDiagnosis, followConnection } from '../engine/diagnosis.ts'
-import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
-import { combineAlternatives, type Diagnosis, type Hop } from '../engine/hop.ts'
+import {
+  createExplainContext,
+  type EngineOptions,
+  type ExplainContext,
+  type ExplainOptions,
+} from '../engine/explain-context.ts'
+import { backendsOf, type Diagnosis, doubtfulHops, type Hop, type RoutedBackend, verdictOf } from '../engine/hop.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import { ArgumentError } from '../errors.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -32,16 +40,43 @@ export async function explain(source: Source, question: Question, options: Expla
   return { ...diagnosis, assumptions: listAssumptions(decidingContext, question, diagnosis) }
 }
 
+/** A diagnosis, with the backends to which the request is sent. */
+export interface ConnectionAnswer extends Diagnosis {
+  /** Includes Services that are not in the input. Empty if the verdict is `fails`, and undefined if the route is in doubt. */
+  readonly routedBackends: readonly RoutedBackend[] | undefined
+}
+
 /**
  * Returns the verdict of `explain` faster, by omitting the verification of fixes, the lint notes and the assumptions.
  */
 export async function explainVerdict(
   source: Source,
   question: Question,
-  options: ExplainOptions = {},
-): Promise<Diagnosis> {
+  options: EngineOptions = {},
+): Promise<ConnectionAnswer> {
   const { context, hops } = await followInEachEnvironment(source, question, options)
-  return finishDiagnosis(context, question, hops)
+  const diagnosis = finishDiagnosis(context, question, hops)
+  return { ...diagnosis, routedBackends: findRoutedBackends(diagnosis, hops) }
+}
+
+function findRoutedBackends(
+  { verdict, hops, backends = [] }: Diagnosis,
+  path: readonly Hop[],
+): ConnectionAnswer['routedBackends'] {
+  if (verdict === 'fails') return []
+  if ([...hops, ...doubtfulHops(path)].some(({ directive, doubtsPath }) => directive !== undefined || doubtsPath))
+    return undefined
+  // A headless or ExternalName Service is reached through DNS, so no hop has its port.
+  const afterRouting = hops
+    .slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1)
+    .flatMap(({ objects }) => objects)
+  const services = [
+    ...backends.flatMap(({ service }) => service ?? []),
+    ...afterRouting.filter(({ kind }) => kind === 'Service'),
+  ]
+  const withPort = backendsOf(path)
+  const known = new Set(withPort.map(({ service }) => printRef(service)))
+  return [...withPort, ...services.filter((service) => !known.has(printRef(service))).map((service) => ({ service }))]
 }
 
 /** Builds the diagnosis. The verdict becomes `unknown` if input that could not be read might change it. */
@@ -88,12 +123,15 @@ async function followInEachEnvironment(
   if (environmentRuns.length === 0) environmentRuns.push({ context, hops: firstHops })
   const hops = combineAlternatives(
     environmentRuns.map((one) => one.hops),
-    'the directories that define these objects differ',
-    'name one of them with -f or -k',
+    {
+      what: 'the directories that define these objects differ',
+      reason: unsimulated('several definitions'),
+      fix: 'read only one of them',
+    },
   )
-  // If the environments agree, `combineAlternatives` returns the same array that one of them produced, so `===` finds
-  // that environment. Otherwise the combined hops belong to none, and have no fix to verify.
-  const decidingContext = environmentRuns.find((one) => one.hops === hops)?.context ?? context
+  // If the environments disagree, the combined hops belong to none, and have no fix to verify.
+  const agree = environmentRuns.every((one) => verdictOf(one.hops) === verdictOf(hops))
+  const decidingContext = (agree && environmentRuns[0]?.context) || context
   return {
     context: { ...context, reachedBackends: environmentRuns.flatMap((one) => one.context.reachedBackends) },
     decidingContext,

@@ -1,12 +1,12 @@
 // Error pages, missing Pods, snippets and further entry points must not hide what decides a connection.
 
 import { describe, expect, it } from 'vitest'
-import { routedServices } from '../engine/hop.ts'
 import { diff } from '../index.ts'
 import { controllerSettings, secret } from '../testing/changes.ts'
 import { app, configMap, deployment, gateway, ingress, route, routeRuleTo, service } from '../testing/objects.ts'
 import { pem } from '../testing/pem.ts'
-import { explain } from './explain.ts'
+import { routedServices } from './current-rules.ts'
+import { explain, explainVerdict } from './explain.ts'
 
 const question = { from: '203.0.113.9', to: 'http://shop.test/' }
 const allowList = { 'whitelist-source-range': '10.0.0.0/8' }
@@ -53,7 +53,7 @@ describe.each([
     ['203.0.113.9', 'fails', []],
     ['10.0.0.9', 'unknown', ['svc/shop/web']],
   ])('gives %s the verdict %s', async (from, verdict, backends) => {
-    const diagnosis = await explain([service('shop/web'), ...rules], { ...question, from })
+    const diagnosis = await explainVerdict([service('shop/web'), ...rules], { ...question, from })
     expect([diagnosis.verdict, [...new Set(routedServices(diagnosis))]]).toEqual([verdict, backends])
   })
 })
@@ -70,7 +70,7 @@ describe.each([
     ['return 404;', 'fails', '404', false],
     ['expires 1h;', 'reaches', 'web', true],
   ])('%s gives %s', async (text, verdict, summary, isRouted) => {
-    const diagnosis = await explain(withSnippet(text), question)
+    const diagnosis = await explainVerdict(withSnippet(text), question)
     expect(diagnosis).toMatchObject({ verdict, summary: expect.stringContaining(summary) })
     expect(routedServices(diagnosis).length > 0).toBe(isRouted)
   })
@@ -150,7 +150,7 @@ it.each([
 
 it('names no backend if a snippet proxies elsewhere', async () => {
   const settings = controllerSettings({ 'location-snippet': 'if ($uri) { proxy_pass http://192.0.2.1; }' })
-  expect(routedServices(await explain([...app('shop/web'), site(), settings], question))).toEqual([])
+  expect(routedServices(await explainVerdict([...app('shop/web'), site(), settings], question))).toEqual([])
 })
 
 const restricted = { type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8'] }

@@ -6,10 +6,20 @@
 // Pod, an address, or a Pod that is not in the input (`unseen`).
 
 import { keyOf, quoteFound, type Service } from '@kubewire/kube-model'
+import { missingObject, unsimulated } from '../cluster/doubt-reason.ts'
 import { isExternalClient, peerOf, printPeer } from '../engine/clients/peers.ts'
 import { buildDiagnosis } from '../engine/diagnosis.ts'
-import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
-import { bestByVerdict, type Diagnosis, decidingHop, failingHop, passingHop, verdictOf } from '../engine/hop.ts'
+import { createExplainContext, type EngineOptions, type ExplainContext } from '../engine/explain-context.ts'
+import {
+  bestByVerdict,
+  type Diagnosis,
+  decidingHop,
+  type EngineHop,
+  failingHop,
+  passingHop,
+  verdictOf,
+  weakenHop,
+} from '../engine/hop.ts'
 import { runPlan } from '../engine/hops.ts'
 import { type EntryPoint, nextStep, type StepPlan } from '../engine/plan.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
@@ -17,7 +27,7 @@ import { addressOfEntryPoint } from '../engine/service/named-service-step.ts'
 import { buildWebRequest } from '../engine/web/controller-service.ts'
 import { buildEntryPoints, nextRouteStep } from '../engine/web/entry-points.ts'
 import { type FollowedPath, followPublishedHost } from '../engine/web/publications.ts'
-import { findPublishedPaths, type NetworkPath, unknownPath } from '../engine/web/published-paths.ts'
+import { doubtfulPath, findPublishedPaths, type NetworkPath, unknownPath } from '../engine/web/published-paths.ts'
 import type { WebRequest } from '../engine/web/web-request.ts'
 import { ArgumentError } from '../errors.ts'
 import { duplicateObjectRefs } from '../input/environments.ts'
@@ -39,7 +49,7 @@ import { resolveDestination, resolvePeers } from './isolation-ends.ts'
 export function explainAnyPath(
   source: Source,
   { from = '', to }: Pick<Question, 'from' | 'to'>,
-  options: ExplainOptions = {},
+  options: EngineOptions = {},
 ): Diagnosis {
   const context = createExplainContext(toInput(source), options)
   if (!/^\w+\/(?:[\w.-]+\/)?[\w.-]+$/.test(to) || to.startsWith('node/'))
@@ -61,11 +71,21 @@ export function explainAnyPath(
     return buildDiagnosis(
       { ...context, reachedBackends: [...mostOpenPath.reachedBackends] },
       `${description} by ${mostOpenPath.name}`,
-      mostOpenPath.hops,
+      mostOpenPath.hops.map(withoutRequestRemedy),
     )
   return buildDiagnosis(context, description, [
     failingHop('client', { what: 'no port or route is open', fix: 'ask kubewire explain about one connection' }),
   ])
+}
+
+/** Isolation is about every request, so a client's credentials or Host header cannot decide it. */
+function withoutRequestRemedy(hop: EngineHop): EngineHop {
+  const setting = hop.doubt?.kind === 'missing' ? hop.doubt.setting?.name : undefined
+  if (setting !== 'credentials' && setting !== 'host') return hop
+  return weakenHop(hop, {
+    reason: unsimulated('every request'),
+    fix: 'some requests may get in; test one connection, or its login',
+  })
 }
 
 /**
@@ -202,12 +222,14 @@ function unreadInputPaths({ input, options, cluster }: ExplainContext): readonly
   return [
     ...(unread
       ? [
-          unknownPath(
-            `${unread.name} is not rendered, and may open a way; if it does not, say that the files are complete`,
-          ),
+          doubtfulPath({
+            what: `${unread.name} is not rendered, and may open a way`,
+            reason: missingObject({ kind: 'directory', name: unread.name }, { name: 'complete' }),
+            fix: 'add what it renders',
+          }),
         ]
       : []),
-    ...cluster.doubts.denial().map(({ what, fix }) => unknownPath(`${what}; ${fix}`)),
+    ...cluster.doubts.denial().map(doubtfulPath),
     ...(repeated ? [unknownPath(`${repeated} has several definitions; name one environment`)] : []),
   ]
 }

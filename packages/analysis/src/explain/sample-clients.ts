@@ -5,10 +5,9 @@
 import { boundaryAddresses, sampleAddressesForCidrs } from '../diff/samples/clients.ts'
 import { sampleInternetAddress, samplePrivateAddresses } from '../engine/clients/client.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
-import type { Diagnosis } from '../engine/hop.ts'
 import type { Question } from '../engine/read-question.ts'
 import type { Input } from '../input/input.ts'
-import { explainVerdict } from './explain.ts'
+import { type ConnectionAnswer, explainVerdict } from './explain.ts'
 
 /** The client address that stands for an unspecified client outside the cluster. */
 const anyExternalClient = ''
@@ -18,7 +17,7 @@ export interface ClientResult {
   /** The client's address, or `anyExternalClient`. */
   readonly from: string
   readonly credentials: 'all' | 'none'
-  readonly diagnosis: Diagnosis
+  readonly diagnosis: ConnectionAnswer
 }
 
 /** Runs `explain` for one URL from each client address. By default, the clients have all credentials. */

@@ -12,7 +12,7 @@ import type { EffectChange } from '../diff/report/effect.ts'
 import { followConnection } from '../engine/diagnosis.ts'
 import type { CandidateFix } from '../engine/edit.ts'
 import { createExplainContext, type ExplainContext } from '../engine/explain-context.ts'
-import type { Hop, HopWithCandidateFixes } from '../engine/hop.ts'
+import type { EngineHop, Hop } from '../engine/hop.ts'
 import type { Question } from '../engine/read-question.ts'
 import { printObjectRef } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
@@ -25,7 +25,7 @@ import { clusterInput, toInput } from '../input/to-input.ts'
 export async function withVerifiedFixes(
   context: ExplainContext,
   question: Question,
-  hops: readonly HopWithCandidateFixes[],
+  hops: readonly EngineHop[],
 ): Promise<readonly Hop[]> {
   const tried: Hop[] = []
   for (const hop of hops) {

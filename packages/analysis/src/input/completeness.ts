@@ -1,7 +1,8 @@
 // Determines whether an input (the objects read from manifest files or a live cluster) has every object of a kind. If
 // it does not, a missing object may still exist: files may describe only part of a cluster, and RBAC may hide objects.
-// The file also has the general caching helper `memoizeByIdentity`.
 
+import type { Doubt } from '../cluster/doubt.ts'
+import { type MissingObject, missingObject } from '../cluster/doubt-reason.ts'
 import type { Input } from './input.ts'
 
 /**
@@ -25,9 +26,11 @@ export function wasListed({ isCluster, partial }: Input, kind: string, namespace
   return listedNamespaces === undefined || (namespace !== undefined && listedNamespaces.includes(namespace))
 }
 
-/** Returns advice on how to find out whether an object that is missing from the input exists. */
-export function completenessAdvice({ isCluster }: Input, kind: string, namespace?: string): string {
+/** Returns the reason and remedy for an object that may exist although the input lacks it. */
+export function notInInput({ isCluster }: Input, object: MissingObject): Required<Pick<Doubt, 'reason' | 'fix'>> {
+  const { kind, namespace } = object
+  const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
   return isCluster
-    ? `run it with permission to list ${kind} objects${namespace === undefined ? '' : ` in namespace ${namespace}`}`
-    : `add the files that define the ${kind}, or use a cluster; pass --complete if the files are the whole cluster`
+    ? { reason: missingObject(object), fix: `run it with permission to list ${kind} objects${scope}` }
+    : { reason: missingObject(object, { name: 'complete' }), fix: `add the files that define the ${kind}` }
 }

@@ -93,8 +93,12 @@ function placeholderSecret(key: string, { namespace, name }: SecretName): Secret
 }
 
 /** Returns the input with placeholders for missing password and CA Secrets, so that authentication can be evaluated. */
-export const withAssumedSecrets: (input: Input) => Input = memoizeByIdentity((input: Input) => {
-  const assumed = buildAssumedSecrets([input])
-  const { secrets } = snapshotOf([...input.snapshot.secrets, ...assumed])
-  return assumed.length === 0 ? input : { ...input, snapshot: { ...input.snapshot, secrets } }
-})
+export const withAssumedSecrets: (input: Input) => Input = memoizeByIdentity((input: Input) =>
+  withSecrets(input, buildAssumedSecrets([input])),
+)
+
+export function withSecrets(input: Input, added: readonly Secret[]): Input {
+  if (added.length === 0) return input
+  const { secrets } = snapshotOf([...input.snapshot.secrets, ...added])
+  return { ...input, snapshot: { ...input.snapshot, secrets } }
+}

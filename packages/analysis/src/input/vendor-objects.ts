@@ -126,6 +126,37 @@ export const vendorRoutesIn: (objects: readonly KubeObject[]) => readonly KubeOb
     .map(withDefaultNamespace),
 )
 
+const backendKey = /^(?:services?|serviceName|serviceRef|backendRefs?)$/
+
+/** Returns the `NAMESPACE/NAME` of the Services that a spec names in fields such as `serviceRef`. */
+function backendsIn(value: unknown, namespace: string | undefined, isBackend = false): readonly string[] {
+  if (typeof value === 'string') return isBackend ? [`${namespace}/${value}`] : []
+  if (Array.isArray(value)) return value.flatMap((item) => backendsIn(item, namespace, isBackend))
+  if (typeof value !== 'object' || value === null) return []
+  const ownNamespace = 'namespace' in value && typeof value.namespace === 'string' ? value.namespace : namespace
+  return Object.entries(value).flatMap(([key, inner]) =>
+    backendsIn(inner, ownNamespace, backendKey.test(key) || (isBackend && key === 'name')),
+  )
+}
+
+const vendorBackendsIn = memoizeByIdentity((objects: readonly KubeObject[]) =>
+  objects
+    // A policy names a Service to restrict or tune its traffic, and sends it none.
+    .filter((object) => isVendorNetworking(object) && !/Policy$/.test(object.kind ?? ''))
+    .map(withDefaultNamespace)
+    .map((object) => ({ object, backends: backendsIn('spec' in object && object.spec, object.metadata?.namespace) })),
+)
+
+/** Returns the networking objects of other products that send traffic to a Service, such as a TargetGroupBinding. */
+export function vendorObjectsWithBackend(
+  objects: readonly KubeObject[],
+  { namespace, name }: ObjectRef,
+): readonly KubeObject[] {
+  return vendorBackendsIn(objects).flatMap(({ object, backends }) =>
+    backends.includes(`${namespace}/${name}`) ? object : [],
+  )
+}
+
 /** Returns the first networking object of another product whose spec mentions `host`, directly or by a wildcard. */
 export function vendorObjectForHost(objects: readonly KubeObject[], host: string): KubeObject | undefined {
   const isHost = (word: string): boolean => word === host || (word.startsWith('*.') && host.endsWith(word.slice(1)))

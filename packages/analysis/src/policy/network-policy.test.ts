@@ -9,7 +9,7 @@ const web = podAt('10.1.0.5')
 const assumed = podAt('10.1.0.5', { isAddressAssumed: true })
 const controller = { kind: 'unseen', name: 'the controller' }
 const outside = (address) => ({ kind: 'address', ip: address && parseIp(address) })
-const verdict = (match) => (typeof match === 'string' && match !== '' ? 'unknown' : match)
+const verdict = (match) => (match.what ? 'unknown' : match)
 
 describe('which directions a policy restricts', () => {
   it.each([
@@ -163,9 +163,15 @@ describe('ipBlock', () => {
     ['an IPv6 Pod', 'fd00:1::/32', podAt('fd00:1::5', { isAddressAssumed: true }), {}, true],
     ['an IPv6 Pod and an IPv4 block', '0.0.0.0/0', podAt('fd00:1::5', { isAddressAssumed: true }), {}, false],
     ['an unknown Pod network', '10.0.0.0/8', assumed, { podNetworks: privateNetworks }, 'unknown'],
-    ['a plugin that does not match Pods by address', '10.0.0.0/8', web, { ipBlockCaveat: 'Cilium' }, 'unknown'],
-    ['that plugin and another block', '10.2.0.0/16', web, { ipBlockCaveat: 'Cilium' }, false],
-    ['that plugin and an outside client', '0.0.0.0/0', outside(), { ipBlockCaveat: 'Cilium' }, true],
+    [
+      'a plugin that does not match Pods by address',
+      '10.0.0.0/8',
+      web,
+      { ipBlockCaveat: { what: 'Cilium' } },
+      'unknown',
+    ],
+    ['that plugin and another block', '10.2.0.0/16', web, { ipBlockCaveat: { what: 'Cilium' } }, false],
+    ['that plugin and an outside client', '0.0.0.0/0', outside(), { ipBlockCaveat: { what: 'Cilium' } }, true],
     ['an unread Pod of an IPv6 cluster', 'fd00::/8', controller, ipv6Only, true],
     ['an IPv4 block in an IPv6 cluster', '192.0.2.0/24', assumed, ipv6Only, false],
   ])('%s', (_, text, other, more, expected) => expect(matches(block(text), other, more)).toBe(expected))

@@ -14,6 +14,8 @@ import {
   selectorOf,
 } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import type { Doubt } from '../cluster/doubt.ts'
+import { missingObject, missingSetting, unsimulated } from '../cluster/doubt-reason.ts'
 import { privateNetworks } from '../cluster/networks.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { declaredPorts } from '../input/pod-ports.ts'
@@ -87,8 +89,8 @@ export interface Flow {
   readonly protocol: string
 }
 
-/** The result of a match: true, false, or, if the input cannot decide it, a sentence that says what it depends on. */
-export type PolicyMatch = boolean | string
+/** The result of a match: true, false, or, if the input cannot decide it, what it depends on. */
+export type PolicyMatch = boolean | Doubt
 
 /** The information about the cluster that matching needs, besides the two ends of the connection. */
 export interface PolicyEnvironment {
@@ -98,9 +100,9 @@ export interface PolicyEnvironment {
   readonly podNetworks: readonly Cidr[]
   /**
    * Set if the network plugin (Cilium) by default does not apply `ipBlock` to Pods. Where an `ipBlock` may match a Pod,
-   * the result is then undecided, with this message.
+   * the result is then undecided, with this doubt.
    */
-  readonly ipBlockCaveat: string | undefined
+  readonly ipBlockCaveat: Doubt | undefined
 }
 
 /**
@@ -151,7 +153,7 @@ export function matchPorts({ ports }: PolicyRule, flow: Flow): PolicyMatch {
       if ((protocol || 'TCP') !== flow.protocol) return false
       if (port === undefined) return true
       if (typeof port !== 'string') return flow.port >= port && flow.port <= (endPort ?? port)
-      if (flow.to.kind === 'unseen') return `it depends on whether ${flow.to.name} names this port "${port}"`
+      if (flow.to.kind === 'unseen') return unseenPodDoubt(flow.to, `whether ${flow.to.name} names this port "${port}"`)
       return (
         flow.to.kind === 'pod' &&
         declaredPorts(flow.to.pod).some(
@@ -186,7 +188,11 @@ export function matchNamespace(selector: LabelSelector, name: string, environmen
     requirements.map((requirement): PolicyMatch => {
       if (labels !== undefined || requirement.key === namespaceNameLabel)
         return matchesSelector([requirement], allLabels)
-      return `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`
+      return {
+        what: `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`,
+        reason: missingObject({ kind: 'Namespace', name }, { name: 'complete' }),
+        fix: 'add the Namespace',
+      }
     }),
   )
 }
@@ -206,7 +212,9 @@ function matchPeer(
   if (remoteEnd.kind === 'unseen') {
     if (namespaceSelector === undefined) return false
     const isForAll = [namespaceSelector, podSelector ?? {}].every((selector) => selectorOf(selector)?.length === 0)
-    return isForAll || `it depends on the namespace and labels of ${remoteEnd.name}, which is not in the input`
+    return (
+      isForAll || unseenPodDoubt(remoteEnd, `the namespace and labels of ${remoteEnd.name}, which is not in the input`)
+    )
   }
   const { pod } = remoteEnd
   const match = allMatch([
@@ -218,12 +226,21 @@ function matchPeer(
   return match === true && pod.spec.hostNetwork ? hostNetworkCaveat(pod) : match
 }
 
-/**
- * Returns the message for a match that is undecided because a Pod uses the host network. The API does not define how
- * policies treat such Pods.
- */
-export function hostNetworkCaveat({ namespace, name }: KnownPod): string {
-  return `${namespace}/${name} uses the host network, which network plugins treat differently`
+function unseenPodDoubt({ name }: { readonly name: string }, subject: string): Doubt {
+  return {
+    what: `it depends on ${subject}`,
+    reason: missingObject({ kind: 'Pod', name }),
+    fix: 'add its workload, if it has one',
+  }
+}
+
+/** The API does not define how policies treat a Pod that uses the host network. */
+export function hostNetworkCaveat({ namespace, name }: KnownPod): Doubt {
+  return {
+    what: `${namespace}/${name} uses the host network, which network plugins treat differently`,
+    reason: unsimulated('hostNetwork'),
+    fix: 'try the connection',
+  }
 }
 
 type IpBlock = NonNullable<PolicyPeer['ipBlock']>
@@ -258,25 +275,34 @@ function matchAddress(ipBlock: IpBlock, remoteEnd: FlowEnd, { podNetworks }: Pol
   // Without an address, assume the family of the first Pod network for a Pod, and IPv4 otherwise.
   const family = remoteEnd.ip?.family ?? (isPod ? podNetworks[0]?.family : 4)
   if (block.family !== family) return false
-  const decide = (coverages: readonly Coverage[], subject: string, hint = ''): PolicyMatch => {
+  const decide = (coverages: readonly Coverage[], subject: string, remedy: Omit<Doubt, 'what'>): PolicyMatch => {
     if (coverages.every((covered) => covered === 'none')) return false
     return (
-      coverages.every((covered) => covered === 'all') || `it depends on whether ${subject} is in ipBlock ${cidr}${hint}`
+      coverages.every((covered) => covered === 'all') || {
+        what: `it depends on whether ${subject} is in ipBlock ${cidr}`,
+        ...remedy,
+      }
     )
   }
   const coveragesOf = (ranges: readonly Cidr[]): readonly Coverage[] =>
     ranges.filter((range) => range.family === family).map((range) => coverage(range, block, excepted))
   if (isUnknownNode || pod?.spec.hostNetwork)
-    return decide(coveragesOf(privateNetworks), "the node's address", ' (add the Nodes)')
-  if (!isPod) return decide([publicCoverage(block, excepted)], 'the address')
+    return decide(coveragesOf(privateNetworks), "the node's address", {
+      reason: missingObject({ kind: 'Node' }),
+      fix: 'add the Nodes',
+    })
+  if (!isPod)
+    return decide([publicCoverage(block, excepted)], 'the address', { reason: missingSetting({ name: 'from' }) })
   const asPod = decide(
     coveragesOf(podNetworks),
     "the Pod's address",
-    podNetworks === privateNetworks ? ' (set podCidr or networks.pods)' : '',
+    podNetworks === privateNetworks
+      ? { reason: missingObject({ kind: 'Node' }, { name: 'podCidr' }), fix: 'add the Nodes with their podCIDR' }
+      : { reason: unsimulated('address of a Pod'), fix: 'try the connection' },
   )
   const mayBeExternal = remoteEnd.kind === 'unseen' && remoteEnd.mayBeExternal
   return asPod === false && mayBeExternal
-    ? decide(['some'], remoteEnd.name, ' (add its workload, if it has one)')
+    ? unseenPodDoubt(remoteEnd, `whether ${remoteEnd.name} is in ipBlock ${cidr}`)
     : asPod
 }
 

@@ -32,7 +32,7 @@ function decide(objects, { from = pod('web'), to = pod('api'), direction = 'ingr
   const index = buildPolicyIndex({ objects, problems: [], snapshot: snapshotOf(objects), ...input }, isComplete)
   const { verdict, undecidedPolicy } = index.decide({ from, to, port: 8080, protocol: 'TCP' }, direction)
   if (typeof verdict === 'boolean') return verdict ? 'allowed' : 'denied'
-  expect(verdict).toMatch(/\w/)
+  expect(verdict.what).toMatch(/\w/)
   return undecidedPolicy === undefined ? 'unknown' : `unknown: ${undecidedPolicy.metadata.name}`
 }
 

@@ -1,11 +1,13 @@
 // Indexes the NetworkPolicies of an input, and decides whether they allow a connection in one direction. The result is
 // undecided if a policy that cannot be evaluated could change it. Used by `explain`, `diff` and `lint`.
 //
-// Every result here is a `PolicyMatch`: `true`, `false`, or, if it is undecided, a sentence that says what it depends
-// on. A `Flow` is one connection, and a `FlowEnd` is one of its ends.
+// Every result here is a `PolicyMatch`: `true`, `false`, or, if it is undecided, a `Doubt`.
+// A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
 import { groupBy, type KubeObject, keyOf, type Node, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import type { KnownObjects } from '../cluster/doubt.ts'
+import { missingObject, unsimulated } from '../cluster/doubt-reason.ts'
 import { resolveCluster, type SimulatedCluster } from '../cluster/resolve-cluster.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { hasAllOfKind } from '../input/completeness.ts'
@@ -44,7 +46,7 @@ export interface RuleResult {
 
 /** Whether the policies allow a connection in one direction, with the policies and rules that were considered. */
 export interface PolicyDecision {
-  /** `true` or `false`, or a string with the reason why the result is undecided. */
+  /** `true` or `false`, or why the result is undecided. */
   readonly verdict: PolicyMatch
   /** The NetworkPolicies that select the Pod for this direction. */
   readonly isolatingPolicies: readonly NetworkPolicy[]
@@ -85,12 +87,20 @@ function labelKey(namespace: string | undefined, label?: readonly [key: string, 
 }
 
 /**
- * Builds the index. Policies are grouped by namespace and first selector label, so that a lookup checks few of them.
+ * Builds the index, once for each input. Policies are grouped by namespace and first selector label, so that a lookup
+ * checks few of them.
  *
  * @param isComplete - True if the input is the whole cluster. A namespace without a Namespace object then counts as
  * having no labels. Otherwise its labels are unknown.
  */
 export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex {
+  return isComplete ? completeIndexOf(input) : partialIndexOf(input)
+}
+
+const completeIndexOf = memoizeByIdentity((input: Input) => indexPolicies({ input, isComplete: true }))
+const partialIndexOf = memoizeByIdentity((input: Input) => indexPolicies({ input, isComplete: false }))
+
+function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
   const all = networkPolicies(input.objects)
   const byLabel = groupBy(all, ({ metadata, spec }) => {
     const [firstLabel] = Object.entries(spec?.podSelector?.matchLabels ?? {})
@@ -123,7 +133,7 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
     if (policies.length === 0) return { verdict: true }
     for (const policy of policies) {
       const [doubt] = cluster.doubts.objects([refOf(policy)])
-      if (doubt !== undefined) return { verdict: doubt.what, undecidedPolicy: policy }
+      if (doubt !== undefined) return { verdict: doubt, undecidedPolicy: policy }
     }
     // No rule allows the connection for certain, so look for an undecided one.
     const undecidedIndex = results.findIndex((one) => one !== false)
@@ -133,7 +143,7 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
     if (pod.spec.hostNetwork) return { verdict: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
     // The Pod is isolated and no rule matches, which leaves only connections from its own node.
     const verdict = direction === 'ingress' && matchOwnNode(input, pod, remoteEnd)
-    return typeof verdict === 'string' ? { verdict, undecidedPolicy: policies[0] } : { verdict }
+    return typeof verdict === 'object' ? { verdict, undecidedPolicy: policies[0] } : { verdict }
   }
 
   const decide = (flow: Flow, direction: Direction): PolicyDecision => {
@@ -161,7 +171,7 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
 
 /**
  * Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. If that cannot
- * be decided, returns the reason as a string.
+ * be decided, returns the doubt.
  */
 function matchOwnNode({ snapshot }: Input, pod: KnownPod, client: FlowEnd): PolicyMatch {
   // A hostNetwork client has its node's address, so the result is undecided unless it is known to run on another node.
@@ -177,7 +187,11 @@ function matchOwnNode({ snapshot }: Input, pod: KnownPod, client: FlowEnd): Poli
   // replaces the real client's after SNAT (`isMasquerade`) does not count here.
   const node = client.kind === 'address' && !client.isMasquerade ? [...snapshot.nodes].find(isClient) : undefined
   if (node === undefined) return false
-  return `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`
+  return {
+    what: `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`,
+    reason: missingObject({ ...pod.ref, kind: 'Pod' }),
+    fix: 'add its Pods, each with nodeName and with ownerReferences that name the workload',
+  }
 }
 
 /** Collects what rules are matched against: the labels of namespaces and, for `ipBlock`, the Pod CIDRs. */
@@ -195,7 +209,11 @@ function buildPolicyEnvironment({ input, isComplete, networks }: SimulatedCluste
     namespaceLabels: (name) => namespaces.get(name) ?? (hasAllOfKind(input, isComplete, 'Namespace') ? {} : undefined),
     podNetworks: networks().possiblePods,
     ipBlockCaveat: hasCilium
-      ? 'only an ipBlock matches the Pod, and Cilium by default does not match Pods by address'
+      ? {
+          what: 'only an ipBlock matches the Pod, and Cilium by default does not match Pods by address',
+          reason: unsimulated('Cilium'),
+          fix: 'try the connection',
+        }
       : undefined,
   }
 }

@@ -2,6 +2,8 @@
 // policy-index.ts combines these results with those of the NetworkPolicy rules that it can evaluate.
 
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import type { Doubt } from '../cluster/doubt.ts'
+import { invalidField, missingObject, unsimulated } from '../cluster/doubt-reason.ts'
 import { wasListed } from '../input/completeness.ts'
 import type { Input, Skipped } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
@@ -18,7 +20,7 @@ import { findUnknownField } from './unknown-fields.ts'
 
 /** Whether a connection is allowed in one direction. */
 export interface PartialDecision {
-  /** `true` or `false`, or a sentence that says why the result is undecided. */
+  /** `true` or `false`, or why the result is undecided. */
   readonly verdict: PolicyMatch
   /** The policy that makes the result undecided, if there is one. */
   readonly undecidedPolicy?: KubeObject | undefined
@@ -75,13 +77,15 @@ export function undecidedByOtherApiOrRbac(
   )
   if (applicable.length > 0) {
     const names = [...new Set(applicable.map((policy) => printRef(otherApiPolicyRef(policy))))].slice(0, 5)
-    const reason = `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`
-    return { undecidedPolicy: applicable[0], verdict: reason }
+    const what = `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`
+    return { undecidedPolicy: applicable[0], verdict: notEvaluated(what, 'policy of another API') }
   }
   // Only what could be listed counts here, even if the input is declared to be complete.
   const hiddenKind = partlyListedKinds.find((kind) => matters(kind) && !wasListed(input, kind, pod.namespace))
   if (hiddenKind === undefined) return undefined
-  return { verdict: `it needs permission to list ${hiddenKind} objects for namespace ${pod.namespace}` }
+  const what = `it needs permission to list ${hiddenKind} objects for namespace ${pod.namespace}`
+  const reason = missingObject({ kind: hiddenKind, namespace: pod.namespace })
+  return { verdict: { what, reason, fix: 'run it as a user with that permission' } }
 }
 
 /**
@@ -98,17 +102,30 @@ export function undecidedByUnknownPolicies(
       .filter(({ metadata, spec }) => metadata?.namespace === namespace && selectsLabels(spec?.podSelector, labels))
       .map((undecidedPolicy) => ({
         undecidedPolicy,
-        verdict: `${printRef(refOf(undecidedPolicy))} has the unknown field ${findUnknownField(undecidedPolicy)}`,
+        verdict: {
+          what: `${printRef(refOf(undecidedPolicy))} has the unknown field ${findUnknownField(undecidedPolicy)}`,
+          reason: invalidField(findUnknownField(undecidedPolicy) ?? ''),
+          fix: 'correct the field',
+        },
       })),
     ...unrendered
       .filter(({ policiesIn }) => policiesIn === '*' || policiesIn === namespace)
-      .map(({ name }) => ({ verdict: `${name} is not rendered, and may define a NetworkPolicy` })),
+      .map(({ name }) => ({
+        verdict: notEvaluated(`${name} is not rendered, and may define a NetworkPolicy`, 'unrendered part'),
+      })),
     ...generators
       .filter((one) => (one.namespace ?? namespace) === namespace && one.directions.includes(direction))
       .map(({ object }) => ({
-        verdict: `${printRef(refOf(object))} generates NetworkPolicies, which are not evaluated`,
+        verdict: notEvaluated(
+          `${printRef(refOf(object))} generates NetworkPolicies, which are not evaluated`,
+          'generated policy',
+        ),
       })),
   ]
+}
+
+function notEvaluated(what: string, feature: string): Doubt {
+  return { what, reason: unsimulated(feature), fix: 'check that object, or try the connection' }
 }
 
 /** Returns the reference to a policy of another API, without a namespace if its kind is cluster-scoped. */

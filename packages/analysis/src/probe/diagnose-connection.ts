@@ -6,7 +6,7 @@
 
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
-import { failingHop, type Hop, unknownHop, verdictOf } from '../engine/hop.ts'
+import { failingHop, type Hop, inconclusiveHop, verdictOf } from '../engine/hop.ts'
 import { describeUnreadyPod } from '../engine/service/pod-state.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { printCheck } from './commands.ts'
@@ -73,7 +73,7 @@ function diagnoseWithoutResponse(evidence: ConnectionEvidence): readonly Hop[] {
       object: clientPath.service ? refOf(clientPath.service, 'Service') : pod?.ref,
       fix: "connect to a port of the controller, or correct its Service's targetPort",
     }
-    return [unconnectedHop ? failingHop('service', finding) : unknownHop('service', finding)]
+    return [unconnectedHop ? failingHop('service', finding) : inconclusiveHop('service', finding)]
   }
   const controllerHop =
     check && controllerPortForwardReply && diagnoseBadReply(evidence, { check, reply: controllerPortForwardReply })
@@ -222,7 +222,7 @@ function diagnoseRedirect(exchanges: readonly ProbeExchange[], { route }: Candid
       object: route,
       fix: 'unless it waits for a cookie, remove one redirect; behind a proxy that ends TLS, make the application trust X-Forwarded-Proto',
     })
-  return unknownHop('route', {
+  return inconclusiveHop('route', {
     what: `${what}, which ${redirect.kind === 'port' ? 'names another port and ' : ''}was not followed`,
     object: route,
     fix:
@@ -247,7 +247,7 @@ export function diagnoseHttpProxy({ clientPath, lookupResult }: PathObservations
     (one) => one === '*' || `.${name}`.endsWith(one.replace(/^\*?\.?/, '.')),
   )
   if (isInNoProxy) return undefined
-  return unknownHop('client', {
+  return inconclusiveHop('client', {
     what: `the container has HTTP_PROXY or HTTPS_PROXY, and NO_PROXY lacks ${name}; the probe did not use the proxy`,
     object: client?.ref,
     fix: clientPath.service

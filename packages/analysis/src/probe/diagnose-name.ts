@@ -6,7 +6,7 @@
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
-import { failingHop, type Hop, passingHop, unknownHop } from '../engine/hop.ts'
+import { failingHop, type Hop, inconclusiveHop, passingHop } from '../engine/hop.ts'
 import type { PathObservations } from './observe.ts'
 import { isConnected, isSuccess } from './read-output.ts'
 
@@ -62,7 +62,7 @@ function diagnoseAddresses(name: string, addresses: readonly string[], observati
       fix: "check the client's /etc/hosts and search list, and the cluster's DNS",
     }
     const hasRequestFailed = reply !== undefined && !isSuccess(reply)
-    return hasRequestFailed ? failingHop('dns', finding) : unknownHop('dns', finding)
+    return hasRequestFailed ? failingHop('dns', finding) : inconclusiveHop('dns', finding)
   }
   // A CDN or NAT may be in front of the controller, so a different address is a failure only if the connection to it
   // fails.

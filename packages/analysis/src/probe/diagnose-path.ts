@@ -7,7 +7,8 @@
 // `exchanges` has the client's request to the destination, and the redirects that were followed. Backends are also
 // checked separately: directly from the Pod that normally calls them, and through a port-forward.
 
-import { combineTrafficShares, type Hop } from '../engine/hop.ts'
+import { summarizeTrafficShares } from '../engine/combine-paths.ts'
+import type { Hop } from '../engine/hop.ts'
 import { type CandidateCauses, diagnoseBackend } from './diagnose-backend.ts'
 import { diagnoseConnection, diagnoseHttpProxy } from './diagnose-connection.ts'
 import { diagnoseDnsLookup, resolvesAwayFromController } from './diagnose-name.ts'
@@ -41,11 +42,11 @@ export function diagnosePath(
   const proxyHop = isOutsideCluster ? diagnoseHttpProxy(observations) : undefined
   if (proxyHop !== undefined) return { hops: [proxyHop], worksEndToEnd: false, notes: [] }
   const hopPerBackend = diagnoseEachBackend(observations, backendObservations, candidateCauses)
-  // `combineTrafficShares` reduces the hops of several alternatives, here the endpoints, to those of the worst one.
+  // `summarizeTrafficShares` reduces the hops of several alternatives, here the endpoints, to those of the worst one.
   const pathPerBackend = hopPerBackend.map((hop) => [hop])
   const { hops: backendHops, notes } = worksEndToEnd
     ? combineDespiteSuccess(observations, hopPerBackend)
-    : { hops: combineTrafficShares(pathPerBackend, 'endpoints'), notes: [] }
+    : { hops: summarizeTrafficShares(pathPerBackend, 'endpoints'), notes: [] }
   const dnsHop = diagnoseDnsLookup(plan.context, observations)
   const connectionHops = diagnoseConnection({
     plan,
@@ -108,7 +109,7 @@ function combineDespiteSuccess(
   }
   // Count each backend that was not observed as passing (an empty path).
   const unobservedPaths: Hop[][] = Array.from({ length: clientPath.totalBackendCount - hopPerBackend.length }, () => [])
-  const hops = combineTrafficShares([...hopPerBackend.map((hop) => [hop]), ...unobservedPaths], 'endpoints').map(
+  const hops = summarizeTrafficShares([...hopPerBackend.map((hop) => [hop]), ...unobservedPaths], 'endpoints').map(
     (hop): Hop =>
       hop.verdict === 'fails' ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` } : hop,
   )

@@ -5,14 +5,8 @@
 // description (`what`), and a verdict: `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
-import {
-  combineTrafficShares,
-  type Diagnosis,
-  decidingHop,
-  type HopWithCandidateFixes,
-  unknownHop,
-  verdictOf,
-} from '../engine/hop.ts'
+import { summarizeTrafficShares } from '../engine/combine-paths.ts'
+import { type Diagnosis, decidingHop, type EngineHop, inconclusiveHop, verdictOf } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import { printCheck } from './commands.ts'
 import type { CandidateCauses } from './diagnose-backend.ts'
@@ -56,7 +50,7 @@ export function diagnoseProbe(
   )
   const worksEndToEnd = diagnoses.length > 0 && diagnoses.every((one) => one.worksEndToEnd)
   // Take the worst client's path. If only some clients fail, the verdict is normally `partly`.
-  const observedHops = combineTrafficShares(
+  const observedHops = summarizeTrafficShares(
     diagnoses.map(({ hops }) => hops),
     'client Pods',
   )
@@ -127,7 +121,7 @@ export function printProbeDiagnosis(probed: ProbeDiagnosis, options: { readonly 
 /** Returns the `unknown` hop for a connection in which nothing failed, but which was not seen to work end to end. */
 function unconfirmedHop(gaps: ReadonlySet<string>): ProbedHop {
   // `candidateFixes` are only for the offline engine to simulate, and are not part of the result.
-  const { candidateFixes: _, ...hop }: HopWithCandidateFixes = unknownHop('client', {
+  const { candidateFixes: _, ...hop }: EngineHop = inconclusiveHop('client', {
     what: 'predicted only: the configuration allows it, but the connection was not seen to its end',
     fix:
       gaps.size > 0

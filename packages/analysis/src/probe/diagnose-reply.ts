@@ -5,7 +5,7 @@
 // `object` locates its cause, and `fix` suggests a remedy.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import { failingHop, type Hop, unknownHop } from '../engine/hop.ts'
+import { failingHop, type Hop, inconclusiveHop } from '../engine/hop.ts'
 import type { ResponseLimits } from '../engine/plan.ts'
 import { checkTimeoutSeconds, type ProbeCheck } from './commands.ts'
 import type { BackendObservations } from './observe.ts'
@@ -82,7 +82,7 @@ export function diagnoseReply(
   }
   // `mutual` is TLS that requires a client certificate.
   if (peerProtocol === 'mutual')
-    return unknownHop(stage, {
+    return inconclusiveHop(stage, {
       what: `${name} requires a client certificate ${onPort}`,
       object,
       fix: 'try the request with the certificate',
@@ -115,14 +115,14 @@ function diagnoseStatus(
       fix: "add the name to the application's allowed or virtual hosts, or send the Host that it expects",
     })
   if (status === 401 || status === 407)
-    return unknownHop(stage, {
+    return inconclusiveHop(stage, {
       what: `${statusText}, so credentials decide`,
       object,
       fix: "pass them with -H 'Authorization: …'",
     })
   // Method Not Allowed, Not Acceptable, Unsupported Media Type and Upgrade Required.
   if ([405, 406, 415, 426].includes(status))
-    return unknownHop(stage, {
+    return inconclusiveHop(stage, {
       what: `${statusText}, so it expects another kind of request`,
       object,
       fix: 'try the request of the real client',
@@ -174,7 +174,7 @@ function noResponseHop(
     ...(limits ? [`if it needs more than ${limits.readSeconds} s, raise the annotation proxy-read-timeout`] : []),
     ...(isWebServer ? [] : ['if the port is not for HTTP/1.1, correct the port or ask for HOST:PORT']),
   ]
-  return unknownHop(stage, {
+  return inconclusiveHop(stage, {
     what: `${name} accepts the connection on port ${check.port}, but does not answer ${check.path} within ${checkTimeoutSeconds} s${readTimeoutNote}`,
     object,
     fix: fixes.join('; '),

@@ -3,7 +3,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
-import { failingHop, type Hop, unknownHop } from '../engine/hop.ts'
+import { failingHop, type Hop, inconclusiveHop } from '../engine/hop.ts'
 import { checkTlsSecretExists, describeServerNameMismatch } from '../engine/web/handshake.ts'
 import { hostNameOf } from './commands.ts'
 import type { ProbeExchange } from './observe.ts'
@@ -27,7 +27,7 @@ export function diagnoseCertificate(
   // certificate fails for every client, and so does a default certificate, which is not issued for the host.
   const createHop = /mismatch|match|expired|default certificate/i.test(reply.certificateProblem)
     ? failingHop
-    : unknownHop
+    : inconclusiveHop
   // `tlsServerName` (SNI) is set only if it differs from the Host header. That name then probably selected the wrong
   // certificate.
   if (check.tlsServerName !== undefined) {

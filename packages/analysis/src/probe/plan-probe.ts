@@ -16,7 +16,7 @@ import { type ConnectionTarget, parseConnectionTarget, type Question } from '../
 import { externalAddresses } from '../engine/service/service-addresses.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service/service-endpoints.ts'
 import { buildWebRequest } from '../engine/web/controller-service.ts'
-import { findFrontingService } from '../engine/web/web-request.ts'
+import { findFrontingServices } from '../engine/web/web-request.ts'
 import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
@@ -256,7 +256,7 @@ function planFrontController(
 ): FrontController {
   const { entryPoint, controller } = routeStep
   const pod = realPod(controller)
-  const service = pod && findFrontingService(context, [pod], request.port)
+  const service = pod && findFrontingServices(context, [pod], request.port)[0]
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
   // The controller Pod's port: from the predicted path, else from its Service's endpoints, else the client's port.
   const port =

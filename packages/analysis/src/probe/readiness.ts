@@ -2,7 +2,7 @@
 // interpreting the reply.
 
 import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
-import { failingHop, type Hop, unknownHop } from '../engine/hop.ts'
+import { failingHop, type Hop, inconclusiveHop } from '../engine/hop.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { declaredPorts } from '../input/pod-ports.ts'
 import { checkTimeoutSeconds, type ProbeCheck } from './commands.ts'
@@ -108,7 +108,7 @@ export function diagnoseReadiness(
     })
   // Success is not conclusive: a port-forward connects over loopback, and the kubelet may allow less time.
   if (isSuccess(reply))
-    return unknownHop('backend', {
+    return inconclusiveHop('backend', {
       what: `${name} answers ${reply.status} to ${request}, on loopback; the kubelet uses ${check.address} and waits ${timeoutSeconds} s`,
       ...probeLocation,
       fix: slownessFix,

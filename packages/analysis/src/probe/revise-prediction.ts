@@ -5,7 +5,7 @@
 // `partly` (only some connections fail) or `unknown`.
 
 import { printRef } from '@kubewire/kube-model'
-import { type Hop, type HopWithCandidateFixes, passingHop, verdictOf } from '../engine/hop.ts'
+import { type EngineHop, type Hop, passingHop, verdictOf } from '../engine/hop.ts'
 import type { ProbeObservations } from './observe.ts'
 import { isConnected, isSuccess } from './read-output.ts'
 
@@ -85,10 +85,7 @@ function reviseToPassing({ stage, verdict, what, objects, cause }: Hop): Revisio
 }
 
 /** Orders the remaining predicted hops and the observed ones into one path. */
-export function mergeHops(
-  predictedHops: readonly ProbedHop[],
-  observed: readonly HopWithCandidateFixes[],
-): readonly ProbedHop[] {
+export function mergeHops(predictedHops: readonly ProbedHop[], observed: readonly EngineHop[]): readonly ProbedHop[] {
   // `candidateFixes` are only for the offline engine to simulate, and are not part of the result.
   const observedHops = observed.map(({ candidateFixes: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
   const predictedFailure = predictedHops.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')

@@ -3,6 +3,7 @@
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
 import { manifestObjects } from '@kubewire/kube-model/infer'
 import type { Doubt, KnownObjects } from '../cluster/doubt.ts'
+import { invalidField } from '../cluster/doubt-reason.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { withScenarioObjects } from './placeholders.ts'
@@ -29,16 +30,20 @@ export function resolveFlowScenario(
     const cluster = resolveCluster(stage.input, { isComplete })
     for (const [index, flow] of (stage.keys.flows ?? []).entries()) {
       const { verdict = 'accept', dnat } = flow.expect
-      const denial = verdict !== 'accept' || dnat?.length === 0 ? cluster.doubts.denial() : []
+      const isDenial = verdict !== 'accept' || dnat?.length === 0
       // An empty placeholder would turn "goes to these endpoints" into "no rule matches".
       const [placeholder] = writtenStages[stageIndex]?.flows?.[index]?.expect.dnat ?? []
       const emptied = placeholder && verdict === 'accept' && dnat?.length === 0 ? [noEndpointsDoubt(placeholder)] : []
-      doubts.set(`${stage.prefix}flows[${index}]`, [...cluster.doubts.packet(flow), ...emptied, ...denial])
+      doubts.set(`${stage.prefix}flows[${index}]`, [...cluster.doubts.packet({ ...flow, isDenial }), ...emptied])
     }
   }
   return { scenario, doubts }
 }
 
 function noEndpointsDoubt(placeholder: string): Doubt {
-  return { what: `${placeholder} has no ready endpoint`, fix: 'correct its name or port, or expect dnat: []' }
+  return {
+    what: `${placeholder} has no ready endpoint`,
+    reason: invalidField('expect.dnat'),
+    fix: 'correct its name or port, or expect dnat: []',
+  }
 }

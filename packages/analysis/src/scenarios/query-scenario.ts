@@ -13,6 +13,7 @@ import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { manifestObjects } from '@kubewire/kube-model/infer'
 import type { Doubt, KnownObjects } from '../cluster/doubt.ts'
 import { samplePodAddress } from '../cluster/networks.ts'
+import type { TestedQuery } from '../cluster/query-doubts.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { withScenarioObjects } from './placeholders.ts'
@@ -36,18 +37,18 @@ export async function runQueryScenario(
     ...withScenarioObjects(written, manifestObjects(input.objects.filter(isAnalysedKind))),
     ...(usesCorefile && { corefile: corefile.text, files: { ...corefile.files, ...written.files } }),
   }
+  const otherCorefile: TestedQuery['corefile'] = written.corefile === undefined ? 'default' : 'own'
   const doubts = new Map<string, readonly Doubt[]>()
   for (const stage of stagesOf(input, scenario, scenario.steps)) {
     const cluster = resolveCluster(stage.input, { isComplete })
-    // The default Corefile stands in for the cluster's server, so it shares that server's outage.
-    const outage = written.corefile === undefined && !usesCorefile ? cluster.doubts.dnsOutage() : undefined
     for (const [index, { q: question, expect }] of (stage.keys.queries ?? []).entries()) {
       const { rcode = 'NOERROR', answer, answerCount = answer?.length } = expect
-      doubts.set(`${stage.prefix}queries[${index}]`, [
-        ...(outage ? [outage] : []),
-        ...(await cluster.doubts.query({ question, hasOwnCorefile: !usesCorefile })),
-        ...(rcode !== 'NOERROR' || answerCount === 0 ? cluster.doubts.denial() : []),
-      ])
+      const query = {
+        question,
+        corefile: usesCorefile ? undefined : otherCorefile,
+        isDenial: rcode !== 'NOERROR' || answerCount === 0,
+      }
+      doubts.set(`${stage.prefix}queries[${index}]`, await cluster.doubts.query(query))
     }
   }
   const bench = usesCorefile ? createClusterBench(samplePodAddress(networks())) : createLibraryBench()

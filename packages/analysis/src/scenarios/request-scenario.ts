@@ -1,10 +1,8 @@
 // Gives a scenario of `requests` the objects, controller and doubts of its cluster.
 
-import type { ConfigMap } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
-import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import type { IngressCase, RequestSpec, StepSpec } from '@kubewire/nginx-gen/cases'
-import { hasIngressHost, offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
+import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { argsOfControllerOptions } from '@kubewire/nginx-gen/internal'
 import type { Doubt, KnownObjects } from '../cluster/doubt.ts'
 import { resolveCluster, type SimulatedCluster } from '../cluster/resolve-cluster.ts'
@@ -12,6 +10,7 @@ import { isAnalysedKind } from '../input/api-versions.ts'
 import { printObjectRef } from '../input/environments.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { withScenarioObjects } from './placeholders.ts'
+import { configMapsOf, optionsOfScenarioFlags, scenarioConfigMap } from './scenario-cluster.ts'
 import { type ResolvedScenario, stagesOf } from './stages.ts'
 
 /** Without `manifests`, the scenario's objects are used as they are. */
@@ -23,7 +22,7 @@ export function resolveRequestScenario(
   const { input, isComplete } = manifests
   const ownOptions = optionsOf(written, manifests)
   const { options, effective, otherWorkloads } = resolveCluster(input, { isComplete, ingress: ownOptions }).controller()
-  const configMap = options.configMap || 'kubewire-test/ingress-config'
+  const configMap = options.configMap || scenarioConfigMap
   const objects = manifestObjects(input.objects.filter(isAnalysedKind), options)
   const filled = withScenarioObjects(written, objects)
   // The scenario's `configMap` overrides keys of the controller's ConfigMap, and that of a step replaces it.
@@ -55,14 +54,8 @@ export function resolveRequestScenario(
   return { scenario, doubts }
 }
 
-/** Returns the options of the scenario's flags, without the ports, which only its runner needs. */
 function optionsOf({ flags = [], requests = [] }: IngressCase, { input, isComplete }: KnownObjects): IngressOptions {
-  const { httpPort: _http, httpsPort: _https, ...fromFlags } = controllerOptionsOfArgs(flags)
-  const assumedClasses = flags.flatMap((flag) => /^--gateway-class=(.+)/.exec(flag)?.[1] ?? [])
-  const options = {
-    ...fromFlags,
-    ...(assumedClasses.length > 0 && { gateway: { ...offlineGatewayOptions, assumedClasses } }),
-  }
+  const options = optionsOfScenarioFlags(flags)
   if (options.ingressClass !== undefined || options.controllerClass !== undefined) return options
   const servesAnyHost = (ingress: IngressOptions): boolean => {
     const { value: model } = resolveCluster(input, { isComplete, ingress }).controller().translation
@@ -76,17 +69,9 @@ function optionsOf({ flags = [], requests = [] }: IngressCase, { input, isComple
   return servesAnyHost(ofDefaultClass) ? ofDefaultClass : options
 }
 
-function configMapsOf(key: string, data: ConfigMap['data']): readonly ConfigMap[] {
-  const [namespace = '', name = ''] = key.split('/')
-  return data ? [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name }, data }] : []
-}
-
 function doubtsAbout({ doubts }: SimulatedCluster, spec: RequestSpec): readonly Doubt[] {
   const { host = '127.0.0.1', path = '/', method = 'GET', scheme = 'http', headers = {}, client, expect = {} } = spec
   const isError = (status: number | string): boolean => /^[45]/.test(String(status))
-  const expectsDenial = [expect.status ?? []].flat().some(isError) || ![expect.notStatus ?? []].flat().every(isError)
-  return [
-    ...doubts.request({ host, path, method, scheme, headers, ...(client && { clientAddress: client }) }),
-    ...(expectsDenial ? doubts.denial() : []),
-  ]
+  const isDenial = [expect.status ?? []].flat().some(isError) || ![expect.notStatus ?? []].flat().every(isError)
+  return doubts.request({ host, path, method, scheme, headers, ...(client && { clientAddress: client }), isDenial })
 }

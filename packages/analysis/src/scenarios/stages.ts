@@ -55,17 +55,23 @@ export interface ResolvedScenario<T> {
   readonly doubts?: ReadonlyMap<string, readonly Doubt[]>
 }
 
-/** Skips each assertion that passed on a guess. One that failed still fails, so that `--allow-skips` cannot hide it. */
+/** Returns the path of an assertion in its file, such as `steps[0].flows[1]`, or the whole name of another test. */
+export function pathOf(probe: string): string {
+  return /^\S*\[\d+\](?= )/.exec(probe)?.[0] ?? probe
+}
+
 export function applyDoubts(
   results: readonly ProbeResult[],
   { doubts }: ResolvedScenario<unknown>,
 ): readonly ProbeResult[] {
-  return results.map((result) => {
-    const { probe, outcome, detail } = result
-    const [path = ''] = probe.split(' ')
-    const reason = whyUndecided(doubts?.get(path) ?? [], outcome === 'passed')
-    if (reason === undefined || outcome === 'skipped') return result
-    if (outcome === 'passed') return { probe, outcome: 'skipped', detail: `the answer is not known: ${reason}` }
-    return { probe, outcome, detail: `${detail}\nexpected a certain answer, found unknown: ${reason}` }
-  })
+  return results.map((result) => applyDoubt(result, doubts?.get(pathOf(result.probe)) ?? []))
+}
+
+/** Skips an assertion that passed on a guess. One that failed still fails, so that `--allow-skips` cannot hide it. */
+export function applyDoubt(result: ProbeResult, doubts: readonly Doubt[]): ProbeResult {
+  const { probe, outcome, detail } = result
+  const reason = whyUndecided(doubts, 'scenario', outcome === 'passed')
+  if (reason === undefined || outcome === 'skipped') return result
+  if (outcome === 'passed') return { probe, outcome: 'skipped', detail: `the answer is not known: ${reason}` }
+  return { probe, outcome, detail: `${detail}\nexpected a certain answer, found unknown: ${reason}` }
 }

@@ -79,7 +79,10 @@ export function ingressOf(
       const otherRule = isAlone
         ? undefined
         : findOtherControllerRule(inferred.snapshot, model, [...accepted, ...rejected], name, isServed)
-      return otherRule && `${otherRule} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
+      return (
+        otherRule &&
+        `${otherRule.description} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
+      )
     },
   }
 }

@@ -1,8 +1,11 @@
 // Keys and helpers that the schemas of all scenario files (connections, dns, proxy, ingress) share. A scenario file is
 // a YAML test for `kubewire test`: it has Kubernetes objects, and steps that change them or assert on traffic.
+
+import { parseCidr } from '@kubewire/kube-model'
 import { sequenceOf } from '@kubewire/manifests/internal'
+import { ingressFlags } from '@kubewire/nginx-gen'
 import * as v from 'valibot'
-import { dropBlankItems, lenientMapping, text } from './values.ts'
+import { boolean, dropBlankItems, lenientMapping, settingList, settingsByName, text } from './values.ts'
 
 /**
  * Keys for remarks to human readers. They may have any value, and are ignored. `beyondOriginal` marks behaviour that
@@ -18,6 +21,20 @@ const manifest = v.looseObject(
   'a Kubernetes object with kind and metadata',
 )
 
+const podCidr = v.pipe(
+  text,
+  v.check(
+    (value) => value.split(',').every((one) => parseCidr(one.trim())),
+    'a CIDR, or two with a comma between them',
+  ),
+)
+
+/** An item without dashes is the value of the flag before it. */
+function isControllerArgument(item: string): boolean {
+  const [, name] = /^--?([^=]*)/.exec(item) ?? []
+  return name === undefined || name === 'gateway-class' || Object.hasOwn(ingressFlags, name)
+}
+
 /** The top-level keys that every scenario file may have. */
 export const commonFileKeys = {
   ...remarkKeys,
@@ -26,6 +43,14 @@ export const commonFileKeys = {
   manifests: v.array(v.string(), 'a list of files and directories'),
   environment: text,
   cluster: dropBlankItems(sequenceOf(manifest)),
+  // The settings that the remedy of an undecided answer can name.
+  complete: boolean,
+  podCidr,
+  flags: v.pipe(
+    settingList,
+    v.check((items) => items.every(isControllerArgument), 'flags of the ingress controller'),
+  ),
+  configMap: settingsByName,
 }
 
 /**

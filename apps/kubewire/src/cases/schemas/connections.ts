@@ -11,7 +11,7 @@
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { commonFileKeys } from './common.ts'
-import { boolean, lenientMapping, settingsByName, text } from './values.ts'
+import { lenientMapping, settingsByName, text } from './values.ts'
 
 // `partly` means that only some connections arrive, and `unknown` that the input is not enough to decide.
 const verdict = v.picklist(['reaches', 'fails', 'partly', 'unknown'], 'reaches, fails, partly or unknown')
@@ -22,15 +22,11 @@ const expected = v.pipe(
 )
 const optionalRequestKeys = { note: v.unknown(), from: text, method: text, headers: settingsByName }
 
-/**
- * The schema of a whole file. `complete: true` declares that the objects are the whole cluster, so a missing object
- * does not exist.
- */
+/** The schema of a whole file. */
 export const connectionsSchema = lenientMapping(
   {},
   {
     ...commonFileKeys,
-    complete: boolean,
     connections: sequenceOf(
       lenientMapping({ to: text, expect: expected }, { ...optionalRequestKeys, credentials: sequenceOf(text) }),
     ),

@@ -81,9 +81,8 @@ export const ingressSchema = lenientMapping(
     // `platform` one that applies only on the named platform.
     deviation: v.unknown(),
     platform: v.unknown(),
-    // The controller's command line, ConfigMap and environment variables.
+    // The runner checks these flags as the daemon does.
     flags: settingList,
-    configMap: settingsByName,
     env: settingsByName,
     // The key pairs to generate before the scenario starts.
     certificates: dropBlankItems(

@@ -60,13 +60,19 @@ type ScalarName<T> = string extends T
 type OnOneSide<A, B> = Exclude<Allowed<A>, Allowed<B>> | Exclude<Allowed<B>, Allowed<A>>
 type ExpectNever<Found extends never> = Found
 
+/** The command line applies these settings before a library gets the scenario. */
+type ClusterSetting = `.${'complete' | 'podCidr'}: ${string}`
+type ControllerSetting = `.${'flags' | 'configMap'}${string}`
+
 /** A program may send a request that asserts nothing. */
-type IngressDifference = `${string}.requests[].expect: undefined`
+type IngressDifference = ClusterSetting | `${string}.requests[].expect: undefined`
 
 /** Only programs give EDNS options. */
-type DnsDifference = `${string}.edns.options${string}`
+type DnsDifference = ClusterSetting | ControllerSetting | `${string}.edns.options${string}`
 
 type ProxyDifference =
+  | ClusterSetting
+  | ControllerSetting
   // The schema lists the words, where the interface takes any.
   | `${string}[].${'table' | 'family'}: ${'string' | `'${string}'`}`
   // The schema lists the keys, where the interface takes any.

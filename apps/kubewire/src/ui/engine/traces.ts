@@ -5,6 +5,7 @@ import { explain } from '@kubewire/analysis'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import {
   buildPacket,
+  type EngineOptions,
   explainAuth,
   explainOtherController,
   explainVerdict,
@@ -63,11 +64,8 @@ async function traceEndToEnd(
   return buildEndToEndResult(from, to, diagnosis)
 }
 
-export function explainOptionsOf({
-  flags,
-  isComplete = false,
-}: ClusterDocument): NonNullable<Parameters<typeof explain>[2]> {
-  return { isComplete, ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
+export function explainOptionsOf({ flags, isComplete = false }: ClusterDocument): EngineOptions {
+  return { isComplete, ingress: flags.ingressOptions ?? {}, corefile: flags.corefile, syntax: 'command' }
 }
 
 async function traceDnsQuery(

@@ -12,13 +12,14 @@ import { createExplainContext, type ExplainContext, type ExplainOptions } from '
 import { parseConnectionTarget } from '../../engine/read-question.ts'
 import { listPublications, type Publication } from '../../engine/web/publications.ts'
 import type { Input } from '../../input/input.ts'
+import { buildAssumedSecrets, withSecrets } from '../../input/referenced-secrets.ts'
 import { classifyDifference } from '../classify/classify.ts'
 import { buildWitness, type SampleDescription } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import { answerFromEndpoints, answerFromHops } from '../evaluate/connection-answers.ts'
 import { findLostNames } from '../evaluate/name-answers.ts'
 import type { EffectChange } from '../report/effect.ts'
-import { chooseConnectionChecks } from '../samples/connection-checks.ts'
+import { type ConnectionCheck, chooseConnectionChecks } from '../samples/connection-checks.ts'
 import { workloadIndexOf } from '../samples/workloads.ts'
 import type { AccessComparison, AccessEntry } from './entry.ts'
 
@@ -31,15 +32,18 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
  * @param maxUrls - the maximum number of URLs to follow
  */
 export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, maxUrls = 300): AccessComparison {
-  const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
+  // A Secret that both sides lack would end a path at its login, and hide the doubts behind that.
+  const secrets = buildAssumedSecrets(inputs)
+  const contextOf = (input: Input): ExplainContext => createExplainContext(withSecrets(input, secrets), options)
+  const [before, after] = [contextOf(inputs[0]), contextOf(inputs[1])]
   const { checks, omittedUrlCount } = chooseConnectionChecks(inputs, maxUrls)
-  const simulatedEntries = checks.flatMap((check) => {
+  const entriesOf = (check: ConnectionCheck): readonly AccessEntry[] => {
     // `check.follow` simulates the connection, and `answerFromHops` reduces its steps to an answer. The client is put
     // on the private network, so that it reaches internal load balancers too.
-    const answerIn = (context: ExplainContext): AccessAnswer =>
-      answerFromHops(check.follow({ ...context, isOnPrivateNetwork: true }))
+    const answerIn = (context: ExplainContext, old?: AccessAnswer): AccessAnswer =>
+      answerFromHops(check.follow({ ...context, isOnPrivateNetwork: true }), old)
     const oldAnswer = answerIn(before)
-    const newAnswer = answerIn(after)
+    const newAnswer = answerIn(after, oldAnswer)
     // An entry suggests an `explain` command that reproduces the change, but from a client on the internet. Omit the
     // command if that client's old outcome differs from that of the client on the private network.
     const isSeenOnlyPrivately =
@@ -50,7 +54,13 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
       oldAnswer,
       newAnswer,
     )
-  })
+  }
+  const primaryEntries = checks.filter(({ isSecondaryScheme }) => !isSecondaryScheme).flatMap(entriesOf)
+  const reportedSubjects = new Set(primaryEntries.map(({ change }) => change.subject))
+  const secondaryChecks = checks.filter(
+    ({ isSecondaryScheme, subject }) => isSecondaryScheme && !reportedSubjects.has(subject),
+  )
+  const simulatedEntries = [...primaryEntries, ...secondaryChecks.flatMap(entriesOf)]
   const nameEntries = findLostNames(before.cluster, after.cluster).flatMap(
     ({ service, name, oldAnswer, newAnswer }) => {
       const subject = printRef(refOf(service, 'Service'))

@@ -37,7 +37,9 @@ export function classifyDifference(
     return mayBeAdmitted(oldAnswer) || hasLostRedirect(oldAnswer, newAnswer) ? lostAccessFindings() : []
   // `uncertainties` are the reasons for an `unknown` outcome. A new one may mean that the connection is cut.
   const hasNewUncertainty = newAnswer.uncertainties?.some((reason) => !oldAnswer.uncertainties?.includes(reason))
-  if (mayBeAdmitted(oldAnswer) && hasNewUncertainty) return [findingOf(oldAnswer, newAnswer, 'doubtful')]
+  const isCertainCut = newAnswer.outcome === 'partly' && oldAnswer.outcome !== 'partly'
+  if (mayBeAdmitted(oldAnswer) && hasNewUncertainty && !isCertainCut)
+    return [findingOf(oldAnswer, newAnswer, 'doubtful')]
   if (oldAnswer.outcome === newAnswer.outcome) {
     if (checkKind !== 'entry') return []
     // An external client with the same outcome on both sides may still get other guards, backends or responses.

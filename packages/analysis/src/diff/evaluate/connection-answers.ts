@@ -1,34 +1,39 @@
 // Determines for `diff` whether a client's connection reaches a backend (an `AccessAnswer`), either from the steps that
 // `explain` followed or from the endpoints of a Service port. Called by access/broken-connections.ts.
 
-import { printRef, refOf, type Service } from '@kubewire/kube-model'
-import { decidingHop, type Hop, verdictOf } from '../../engine/hop.ts'
+import { refOf, type Service } from '@kubewire/kube-model'
+import { decidingHop, doubtfulHops, type EngineHop, type Hop, verdictOf } from '../../engine/hop.ts'
 import type { Input } from '../../input/input.ts'
 import { endpointSlicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import type { AccessAnswer } from './answer.ts'
 
 const outcomeByVerdict = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fails: 'not-admitted' } as const
 
+const reasonOf = ({ doubt }: EngineHop): string => JSON.stringify(doubt)
+
 /**
- * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares.
+ * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares. Its
+ * `uncertainties` are the reasons of all its doubts.
  *
- * `diff` reports a new entry in `uncertainties` as a possibly broken connection. Uncertainty about credentials, source
- * ranges or policies is left out of that list, so that adding a protection is not reported as breaking a connection.
+ * @param oldAnswer - given for the new side, whose text then describes a doubt that the change adds
  */
-export function answerFromHops(hops: readonly Hop[]): AccessAnswer {
+export function answerFromHops(hops: readonly Hop[], oldAnswer?: AccessAnswer): AccessAnswer {
   const outcome = outcomeByVerdict[verdictOf(hops)]
-  // Only these stages concern whether the destination works, rather than whether the client is allowed to use it.
-  const unknownHops = hops.filter(
-    ({ verdict, stage }) => verdict === 'unknown' && ['dns', 'service', 'backend'].includes(stage),
-  )
-  const uncertainHops = outcome === 'unknown' ? unknownHops : []
-  const deciding = uncertainHops[0] ?? decidingHop(hops)
+  const doubtful = outcome === 'not-admitted' ? [] : doubtfulHops(hops)
+  const gained = oldAnswer && doubtful.find((hop) => !oldAnswer.uncertainties?.includes(reasonOf(hop)))
+  const deciding =
+    gained ?? (outcome === 'unknown' ? hops.findLast(({ verdict }) => verdict === 'unknown') : decidingHop(hops))
   return {
     outcome,
-    text: deciding ? `${deciding.verdict}: ${deciding.what}` : 'reaches',
-    uncertainties: uncertainHops.map(({ cause }) => `${cause?.object && printRef(cause.object)} ${cause?.field}`),
+    text: deciding ? printHop(deciding) : 'reaches',
+    uncertainties: doubtful.map(reasonOf),
     objects: hops.flatMap(({ objects }) => objects),
   }
+}
+
+/** A hop that passes has a doubt only about its backend. */
+function printHop({ verdict, what }: Hop): string {
+  return verdict === 'reaches' ? 'unknown: a conflicting rule may send it to another backend' : `${verdict}: ${what}`
 }
 
 /**

@@ -33,6 +33,8 @@ export interface ConnectionCheck {
   /** The arguments with which `kubewire explain` follows the same connection. */
   readonly explainArgs?: readonly string[]
   readonly url?: string
+  /** True if the check only repeats a URL of its host with the other scheme. */
+  readonly isSecondaryScheme?: boolean
   follow(context: ExplainContext): readonly Hop[]
 }
 
@@ -56,7 +58,12 @@ export function chooseConnectionChecks(
   const urlChecks = requests.slice(0, urlBudget).map(({ sampleRequest }) => urlCheck(sampleRequest))
   const omitted = requests.slice(urlBudget).filter(({ distance }) => distance !== distanceFromChange.unrelated)
   return {
-    checks: [...urlChecks, ...servicePortChecks(inputs, namespaces), ...dnsChecks(inputs)],
+    checks: [
+      ...urlChecks,
+      ...secondarySchemeChecks(inputs, urlChecks),
+      ...servicePortChecks(inputs, namespaces),
+      ...dnsChecks(inputs),
+    ],
     omittedUrlCount: omitted.length,
   }
 }
@@ -77,13 +84,37 @@ function requestsByDistance(
     return isNear ? distanceFromChange.sameNamespace : distanceFromChange.unrelated
   }
   const oldUrls = new Set(listPublications(before).map(({ sampleRequest }) => sampleRequest.to))
-  // An Ingress has publications for both HTTP and HTTPS. The secondary one, such as HTTP for an Ingress with TLS, is
-  // skipped.
-  const ranked = listPublications(after)
-    .filter(({ sampleRequest, isSecondaryScheme }) => !isSecondaryScheme && oldUrls.has(sampleRequest.to))
+  const newPublications = listPublications(after)
+  // The URLs of a route that loses its Gateway are known only on the old side.
+  const withoutGateway = new Set(
+    newPublications.flatMap(({ owner, lacksGateway }) => (lacksGateway ? printRef(owner) : [])),
+  )
+  const ranked = [
+    ...newPublications.filter(({ sampleRequest }) => oldUrls.has(sampleRequest.to)),
+    ...listPublications(before).filter(
+      ({ owner, lacksGateway }) => !lacksGateway && withoutGateway.has(printRef(owner)),
+    ),
+  ]
+    // An Ingress has publications for both HTTP and HTTPS. The secondary one, such as HTTP for an Ingress with TLS, is
+    // skipped.
+    .filter(({ isSecondaryScheme }) => !isSecondaryScheme)
     .map(({ owner, service, sampleRequest }) => ({ sampleRequest, distance: distanceOf([owner, service]) }))
     .sort((a, b) => a.distance - b.distance)
   return uniqueByJsonKey(ranked, ({ sampleRequest }) => sampleRequest)
+}
+
+/** Returns one check for each host in its secondary scheme, which uses other ports of the controller. */
+function secondarySchemeChecks(
+  [before, after]: readonly [Input, Input],
+  checks: readonly ConnectionCheck[],
+): readonly ConnectionCheck[] {
+  const oldUrls = new Set(listPublications(before).map(({ sampleRequest }) => sampleRequest.to))
+  const followedHosts = new Set(checks.map(({ subject }) => subject))
+  const secondary = listPublications(after)
+    .filter(({ sampleRequest, isSecondaryScheme }) => isSecondaryScheme && oldUrls.has(sampleRequest.to))
+    .map(({ sampleRequest }) => ({ ...urlCheck(sampleRequest), isSecondaryScheme: true }))
+    .filter(({ subject }) => followedHosts.has(subject))
+  return uniqueByJsonKey(secondary, ({ subject }) => subject)
 }
 
 function urlCheck(request: Publication['sampleRequest']): ConnectionCheck {
@@ -149,7 +180,7 @@ function dnsChecks([before, after]: readonly [Input, Input]): readonly Connectio
     const oldPod = workloadIndexOf(before).podsByWorkload.get(subject)
     if (oldPod === undefined) return []
     const follow = (context: ExplainContext): readonly Hop[] => {
-      const pod = context.input === before ? oldPod : newPod
+      const pod = context.input.objects === before.objects ? oldPod : newPod
       return usesClusterDns(pod.spec, context.snapshot) ? [] : [noClusterDnsHop(pod)]
     }
     return { subject, question: 'the names of Services', client: subject, request: 'a DNS query for a Service', follow }

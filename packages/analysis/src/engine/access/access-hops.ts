@@ -5,8 +5,9 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { defaultBackendName, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
+import { type Backend, defaultBackendName, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import { type Decision, findUndecided, printUndecided } from '@kubewire/nginx-gen/internal'
+import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { allowsWholeIpFamily } from '../../input/access.ts'
 import {
   type AuthPolicy,
@@ -35,14 +36,16 @@ interface Assumptions {
 
 const preparedModels = memoizeByIdentity((_: Model) => new Map<string, Model>())
 
+/** Returns the same model if the assumptions already hold, because nginx.conf is rendered again for every other model. */
 function prepareModel(model: Model, { hasEndpoints, hasCertificate }: Assumptions): Model {
-  if (!hasEndpoints && !hasCertificate) return model
-  const { servers, backends } = prepareModelForSimulation(
-    model,
-    () => true,
-    ({ name }) => hasEndpoints && name !== defaultBackendName,
-  )
-  return { ...model, backends, servers: hasCertificate ? servers : model.servers }
+  const needsEndpoint = ({ name, endpoints }: Backend): boolean =>
+    hasEndpoints && name !== defaultBackendName && endpoints.length === 0
+  const needsCertificate =
+    hasCertificate &&
+    model.servers.some(({ clientAuth }) => clientAuth?.kind === 'verify' && clientAuth.matchCn !== undefined)
+  if (!needsCertificate && !model.backends.some(needsEndpoint)) return model
+  const { servers, backends } = prepareModelForSimulation(model, () => true, needsEndpoint)
+  return { ...model, backends, servers: needsCertificate ? servers : model.servers }
 }
 
 /**
@@ -75,7 +78,12 @@ export function findSnippetHop(
 ): { readonly hop: Hop; readonly followsAccess: boolean } | undefined {
   const undecided = findUndecided(trace) ?? findSnippetProxy(trace)
   if (undecided === undefined) return undefined
-  const hop = unknownHop('route', { what: printUndecided(undecided), object, fix: 'try the request' })
+  const hop = unknownHop('route', {
+    what: printUndecided(undecided),
+    object,
+    reason: unsimulated(undecided.directive),
+    fix: 'try the request',
+  })
   return { hop: { ...hop, directive: undecided.directive }, followsAccess: undecided.followsAccess ?? false }
 }
 
@@ -108,7 +116,7 @@ export function accessControlHops(
   const auth = authHops(access, request, fieldOf)
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
-    const unknownAddressHop = unknownHop('route', { ...rangesField, what, fix: 'pass it with --from ADDRESS' })
+    const unknownAddressHop = unknownHop('route', { ...rangesField, what, reason: missingSetting({ name: 'from' }) })
     if (addressMayReplaceCredentials(access, request)) return [{ ...unknownAddressHop, needsLogin: true }]
     return [unknownAddressHop, ...auth]
   }

@@ -4,6 +4,7 @@
 // `zone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { invalidField, missingObject } from '../../cluster/doubt-reason.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { similarServices } from '../../input/similar-services.ts'
 import { isPrivateIp } from '../clients/peers.ts'
@@ -41,6 +42,7 @@ export function wrongClusterDomainHop(
     what: `the cluster's domain is ${zone.slice(0, -1)}, not ${domain}`,
     object: corednsConfigMap,
     field: 'data.Corefile',
+    reason: missingObject(corednsConfigMap),
     fix: `use the name ${service}.${namespace}.svc.${zone.slice(0, -1)}`,
   })
 }
@@ -57,7 +59,11 @@ export function k8sGatewayNoAddressHop({ input }: ExplainContext, name: string):
   }
   return input.isCluster
     ? failingHop('dns', { ...problem, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
-    : unknownHop('dns', { ...problem, fix: 'read the objects from the cluster, which have a status' })
+    : unknownHop('dns', {
+        ...problem,
+        reason: missingObject({ kind: 'status' }),
+        fix: 'read the objects from the cluster, which have a status',
+      })
 }
 
 /**
@@ -161,5 +167,5 @@ export function noClusterDnsHop(pod: KnownPod): Hop {
   // A name server with a private address may be the cluster DNS, at an address that the input does not show.
   const server = parseIp(pod.spec.dnsConfig?.nameservers?.[0] ?? '')
   const mayUseClusterDns = dnsPolicy === 'None' && server !== undefined && isPrivateIp(server)
-  return mayUseClusterDns ? unknownHop('dns', problem) : failingHop('dns', problem)
+  return mayUseClusterDns ? unknownHop('dns', { ...problem, reason: invalidField(field) }) : failingHop('dns', problem)
 }

@@ -417,7 +417,7 @@ describe('the DNS query', () => {
       [cache, out(udp(53, { ipBlock: { cidr: '10.1.0.0/16' } }))],
       {},
       'unknown at dns: NetworkPolicy out',
-      { fix: /^check that object/ },
+      { fix: /^add the Nodes/ },
     ],
     [
       'gets to the DNS Pods, which are no backend',

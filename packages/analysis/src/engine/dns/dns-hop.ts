@@ -4,6 +4,7 @@
 // `clusterZone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Ip, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { isK8sGatewayNxdomain } from '../../cluster/query-doubts.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'
@@ -41,7 +42,12 @@ export function runDnsStep(context: ExplainContext, step: StepInputs['name']): S
     if (isFromNode) {
       const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
       return [
-        unknownHop('dns', { what, object: intendedServiceRef, fix: 'use the cluster IP, or ask with --from a Pod' }),
+        unknownHop('dns', {
+          what,
+          object: intendedServiceRef,
+          reason: unsimulated("a node's resolver"),
+          fix: 'use the cluster IP, or a Pod as the client',
+        }),
       ]
     }
     const what = `${name} resolves only inside the cluster`

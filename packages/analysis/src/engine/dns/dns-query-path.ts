@@ -2,12 +2,13 @@
 // kube-dns Service without endpoints can prevent that.
 
 import type { Service } from '@kubewire/kube-model'
+import { missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { policyRulesOf, typicalDnsPod } from '../../policy/network-policy.ts'
 import { peerOf } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { decidingHop, type Hop, type HopWithCandidateFixes } from '../hop.ts'
+import { decidingHop, type Hop, weakenHop } from '../hop.ts'
 import { continueAfter, nextStep, type StepPlan } from '../plan.ts'
 import { labelsMatchingNoPod } from './dns-failures.ts'
 
@@ -50,15 +51,20 @@ function blockedQueryHops(
 ): readonly Hop[] {
   if (blockingHop === undefined) return []
   const dnsHop = { ...blockingHop, stage: 'dns', what: `the DNS query: ${blockingHop.what}` } as const
-  const asUnknown = (fix: string): HopWithCandidateFixes => ({ ...dnsHop, verdict: 'unknown', fix, candidateFixes: [] })
   if (blockingHop.verdict !== 'fails') return [dnsHop]
   if (context.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0)
-    return [asUnknown('NodeLocal DNSCache may answer it instead; try the lookup')]
+    return [
+      weakenHop(dnsHop, {
+        reason: unsimulated('NodeLocal DNSCache'),
+        fix: 'NodeLocal DNSCache may answer it instead; try the lookup',
+      }),
+    ]
   if (areDnsPodsKnown) return [dnsHop]
   // The query is denied only to the assumed DNS Pod. If an egress rule allows a DNS port to other peers, those may be
   // this cluster's real DNS Pods.
   const fix = "it is denied if the DNS Pods are kube-system's k8s-app=kube-dns; add them to the input to decide it"
-  return [allowsOtherDnsPeers(context, pod) ? asUnknown(fix) : dnsHop]
+  const reason = missingObject({ kind: 'Pod', namespace: 'kube-system', name: 'kube-dns' })
+  return [allowsOtherDnsPeers(context, pod) ? weakenHop(dnsHop, { reason, fix }) : dnsHop]
 }
 
 /** Reports whether an egress rule for the Pod allows UDP port 53 or 5353 to an `ipBlock` or a `namespaceSelector`. */

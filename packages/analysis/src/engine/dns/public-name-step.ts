@@ -5,6 +5,7 @@
 // worst: `exactHostRank`, that of a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
 
 import { simulateController } from '@kubewire/nginx-gen/internal'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
@@ -61,6 +62,7 @@ export function runPublicNameStep(context: ExplainContext, { from, target, name 
       unknownHop('route', {
         what: `${firstEntryPoint.name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
         object: firstEntryPoint.gateway?.ref,
+        reason: unsimulated('public DNS'),
         fix: "ask for the Gateway's address",
       }),
     ]
@@ -122,6 +124,7 @@ function toUnservedName(context: ExplainContext, from: FlowEnd, request: WebRequ
       ? unservedHop
       : unknownHop('backend', {
           what: `the connection leaves the cluster for ${name}; nothing in the input serves that name`,
+          reason: unsimulated('upstream'),
           fix: 'try the connection; the rest of the way is not in the input',
         })
   return [

@@ -7,6 +7,7 @@
 import { keyOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { simulateController } from '@kubewire/nginx-gen/internal'
+import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { allowsWholeIpFamily, inferGatewayAccess } from '../../input/access.ts'
 import { prepareSimulation } from '../access/access-hops.ts'
 import { rangesContain } from '../clients/client.ts'
@@ -104,7 +105,7 @@ function rangeListHop(
       ...origin,
       ranges,
       what: `${rule}, and the client's address is not known`,
-      fix: 'pass it with --from ADDRESS',
+      reason: missingSetting({ name: 'from' }),
     })
   const isInRanges = rangesContain(ranges, clientIp.text)
   const isAllowed = isDenylist ? !isInRanges : isInRanges
@@ -115,7 +116,9 @@ function rangeListHop(
     what: `${rule}, and the client is ${clientIp.text}`,
     fix: "allow the client's range",
   }
-  return isDenialCertain ? failingHop('route', problem) : unknownHop('route', problem)
+  return isDenialCertain
+    ? failingHop('route', problem)
+    : unknownHop('route', { ...problem, reason: unsimulated('exemption from source ranges') })
 }
 
 /**
@@ -131,7 +134,7 @@ export function unevaluatedAuthHops(
     unknownHop('route', {
       what: `not evaluated: ${setting}, which decides whether the request passes`,
       ...origin,
-      fix: 'try the request with credentials',
+      reason: missingSetting({ name: 'credentials' }),
     })
   return [
     ...inferGatewayAccess(snapshot, gateway.object).authParameterKeys.map((key) =>

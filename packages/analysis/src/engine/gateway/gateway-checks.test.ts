@@ -267,7 +267,7 @@ describe('the source ranges', () => {
         `${fails} ${cause}`,
         { says: /^only 198\.51\.100\.0\/24, 192\.0\.2\.1 may connect.*203\.0\.113\.7/ },
       ],
-      ['are not decided without an address', [ranged(office)], {}, `${unknown} ${cause}`, { fix: /--from/ }],
+      ['are not decided without an address', [ranged(office)], {}, `${unknown} ${cause}`, { fix: /address as from/ }],
       ['admit everyone', [ranged('0.0.0.0/0')], {}, 'reaches web'],
       ['are those of its Service, once it has one', [ranged(office), ...created], outside, 'reaches web'],
     ])

@@ -15,8 +15,9 @@ import {
 import { isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { watchDoubts } from '../../cluster/controller-doubts.ts'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { attachedPolicies, routeOrGatewayManifest } from '../../input/attached-policies.ts'
-import { completenessAdvice } from '../../input/completeness.ts'
+import { notInInput } from '../../input/completeness.ts'
 import { isSpecMandatedReason, placeholderTlsSecretName } from '../../input/spec-gateways.ts'
 import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import { isVendorNetworking } from '../../input/vendor-objects.ts'
@@ -66,24 +67,24 @@ export function checkListener(
       }),
     ]
   const { fault: failure, ref, object } = listener
-  // For a controller that is not simulated, trust the error only if every conformant implementation would report it.
-  if (failure !== undefined && (nginxModel !== undefined || isSpecMandatedReason(failure.reason))) {
-    // The missing ReferenceGrant may exist outside the input.
-    const mayHaveGrant = failure.reason === 'RefNotPermitted' && !context.inputHasAll('ReferenceGrant')
-    return [
-      (mayHaveGrant ? unknownHop : failingHop)('route', {
-        what: `listener ${object.name} is invalid: ${failure.message}`,
-        object: ref,
-        field: failure.path ?? '',
-        fix: 'correct the listener',
-      }),
-    ]
-  }
   const secrets = (object.tls?.certificateRefs ?? []).map(({ name, namespace = ref.namespace ?? '' }) => ({
     kind: 'Secret',
     namespace,
     name,
   }))
+  // For a controller that is not simulated, trust the error only if every conformant implementation would report it.
+  if (failure !== undefined && (nginxModel !== undefined || isSpecMandatedReason(failure.reason))) {
+    const problem = {
+      what: `listener ${object.name} is invalid: ${failure.message}`,
+      object: ref,
+      field: failure.path ?? '',
+    }
+    if (failure.reason !== 'RefNotPermitted' || context.inputHasAll('ReferenceGrant'))
+      return [failingHop('route', { ...problem, fix: 'correct the listener' })]
+    // The grant may exist outside the input.
+    const { namespace } = secrets.find((secret) => secret.namespace !== ref.namespace) ?? {}
+    return [unknownHop('route', { ...problem, ...notInInput(context.input, { kind: 'ReferenceGrant', namespace }) })]
+  }
   // `placeholderTlsSecretName` is a placeholder for a certificate that the implementation provides without a Secret.
   const [missingSecret] = secrets.filter(
     ({ name, namespace }) => name !== placeholderTlsSecretName && !context.snapshot.secrets.get(name, namespace),
@@ -136,6 +137,7 @@ export function noListenerHop(
       what: `a listener of protocol ${vendorListener.object.protocol} is not evaluated`,
       object,
       field: 'spec.listeners',
+      reason: unsimulated(vendorListener.object.protocol),
       fix: 'try the connection',
     })
   const listenerList = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
@@ -180,11 +182,13 @@ export function checkRouteAttachment(
     return unknownHop('route', {
       ...problem,
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
-      fix: completenessAdvice(context.input, 'Namespace'),
+      ...notInInput(context.input, { kind: 'Namespace', name: route.ref.namespace }),
     })
   // For a controller that is not simulated, only a reason that the specification mandates is certain.
   const isCertain = nginxModel !== undefined || isSpecMandatedReason(failure.reason)
-  return isCertain ? failingHop('route', problem) : unknownHop('route', problem)
+  return isCertain
+    ? failingHop('route', problem)
+    : unknownHop('route', { ...problem, reason: unsimulated(failure.reason) })
 }
 
 /**
@@ -202,7 +206,14 @@ export function checkVendorPolicies(context: ExplainContext, targets: readonly O
         /security|auth|access(?!log)|jwt|oidc|rbac/i.test(key ?? ''),
       )
       if (mayDeny)
-        return [unknownHop('route', { what, object: refOf(policy), fix: 'check that policy, or try the request' })]
+        return [
+          unknownHop('route', {
+            what,
+            object: refOf(policy),
+            reason: unsimulated(refOf(policy).kind),
+            fix: 'check that policy, or try the request',
+          }),
+        ]
       context.notes.add(what)
       return []
     })

@@ -3,6 +3,7 @@
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Condition, GatewayRoute, GatewaySnapshot, ResolvedListener } from '@kubewire/kube-model/gateway'
+import { invalidField } from '../../cluster/doubt-reason.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
 
@@ -43,7 +44,10 @@ export function checkGatewayStatus(
   const what = `${printRef(gateway)} has ${type}=${reportedCondition.status} (${reason}): ${message}`
   // `ListenersNotValid` may concern other listeners, so this one may still work.
   const isCertain = reportedCondition.status === 'False' && reason !== 'ListenersNotValid'
-  return [(isCertain ? failingHop : unknownHop)('route', { what, object: gateway, field: 'status.conditions', fix })]
+  const problem = { what, object: gateway, field: 'status.conditions', fix }
+  return [
+    isCertain ? failingHop('route', problem) : unknownHop('route', { ...problem, reason: invalidField(problem.field) }),
+  ]
 }
 
 /** Returns a failing hop if the route's status says that the Gateway's controller has not accepted it. */

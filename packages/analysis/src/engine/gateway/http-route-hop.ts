@@ -13,7 +13,8 @@ import {
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
 import { type RequestBranch, simulateController } from '@kubewire/nginx-gen/internal'
-import { completenessAdvice } from '../../input/completeness.ts'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { notInInput } from '../../input/completeness.ts'
 import { routeManifest } from '../../input/gateway-input.ts'
 import { backendRefsWithWeight } from '../../input/served-routes.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
@@ -25,16 +26,9 @@ import {
   prepareSimulation,
 } from '../access/access-hops.ts'
 import { externalAuthRequirements, extractAccessControls } from '../access/auth-requirements.ts'
+import { combineTrafficShares } from '../combine-paths.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import {
-  combineTrafficShares,
-  continueUnlessFailed,
-  failingHop,
-  type Hop,
-  passingHop,
-  unknownHop,
-  verdictOf,
-} from '../hop.ts'
+import { continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
 import type { RouteResult } from '../plan.ts'
 import { applyPathModifier, buildRouteBackendRequest } from '../web/sent-request.ts'
 import type { WebRequest } from '../web/web-request.ts'
@@ -159,10 +153,8 @@ function noRuleHop(
   }
   if (context.inputHasAll('HTTPRoute')) return failingHop('route', problem)
   // The input may lack a catch-all route, such as a redirect to HTTPS, which is usually deployed with the Gateway.
-  return unknownHop('route', {
-    ...problem,
-    fix: `${problem.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}`,
-  })
+  const { reason, fix } = notInInput(context.input, { kind: 'HTTPRoute' })
+  return unknownHop('route', { ...problem, reason, fix: `${problem.fix}; or ${fix}` })
 }
 
 /**
@@ -247,7 +239,9 @@ function unevaluatedRuleHops(
     ...(isAccessEvaluated ? [] : unevaluatedFilters(declaredRule)),
   ]
   const fix = "see the implementation's documentation, or try the request"
-  return unevaluatedFeatures.map((what) => unknownHop('route', { what: `not evaluated: ${what}`, ...origin, fix }))
+  return unevaluatedFeatures.map((what) =>
+    unknownHop('route', { what: `not evaluated: ${what}`, ...origin, reason: unsimulated(what), fix }),
+  )
 }
 
 /** Describes the rule's filters whose effect is not evaluated. */

@@ -2,6 +2,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
+import { missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
 import { backendRefsWithWeight } from '../../input/served-routes.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import type { ExplainContext } from '../explain-context.ts'
@@ -72,7 +73,12 @@ function planBackendRef(
   // kinds.
   if (kind !== 'Service' && nginxModel === undefined)
     return [
-      unknownHop('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
+      unknownHop('backend', {
+        ...origin,
+        what: `a backend of kind ${kind} is not evaluated`,
+        reason: unsimulated(kind),
+        fix: 'try the request',
+      }),
     ]
   const service = { kind: 'Service', namespace, name }
   const protocol = route.kind === 'UDPRoute' ? 'UDP' : 'TCP'
@@ -115,6 +121,7 @@ function missingGrantHop(
   // `explain` applies each of `candidateFixes` in memory, to verify the fix before it suggests it.
   return (isCertain ? failingHop : unknownHop)('route', {
     ...problem,
+    reason: missingObject({ kind: 'ReferenceGrant', namespace }),
     fix,
     candidateFixes: [{ instruction: fix, changedObject: grant }],
   })

@@ -3,7 +3,8 @@
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { isTerminatingTlsListener } from '@kubewire/kube-model/internal/gateway'
-import { completenessAdvice } from '../../input/completeness.ts'
+import { missingObject, missingSetting } from '../../cluster/doubt-reason.ts'
+import { notInInput } from '../../input/completeness.ts'
 import { routeManifest } from '../../input/gateway-input.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import type { ExplainContext } from '../explain-context.ts'
@@ -48,7 +49,7 @@ export function throughStreamRoutes(
         what: `${printRef(object)} chooses the route by the TLS server name, which is not known`,
         object,
         field: 'spec.listeners',
-        fix: `pass it with -H 'Host: ${routeHostnames[0] ?? 'NAME'}'`,
+        reason: missingSetting({ name: 'host', value: routeHostnames[0] ?? 'NAME' }),
       }),
     ]
   if (listener === undefined) return [noListenerHop(context, parent, request, 'TLS')]
@@ -63,8 +64,11 @@ export function throughStreamRoutes(
     return [
       forkAlternatives(
         (isOrdered ? [oldest] : routes).map((route) => throughRoute(context, parent, listener, from, route)),
-        `it is not known which of ${routeNames} is the oldest`,
-        'remove one of the routes, or ask a cluster',
+        {
+          what: `it is not known which of ${routeNames} is the oldest`,
+          reason: missingObject({ kind: 'creationTimestamp' }),
+          fix: 'remove one of the routes, or ask a cluster',
+        },
       ),
     ]
   })
@@ -145,5 +149,5 @@ function noRouteHop(
   }
   return context.inputHasAll(kind)
     ? failingHop('route', problem)
-    : unknownHop('route', { ...problem, fix: completenessAdvice(context.input, kind) })
+    : unknownHop('route', { ...problem, ...notInInput(context.input, { kind }) })
 }

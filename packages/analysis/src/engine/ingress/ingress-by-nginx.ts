@@ -10,6 +10,7 @@ import { type Backend, backendsByName, defaultBackendName, type Model } from '@k
 import { type Decision, type RequestBranch, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
 import type { Doubt } from '../../cluster/doubt.ts'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { findReplacedService, ingressDoubts, substituteDoubts } from '../../cluster/request-doubts.ts'
 import { explainHttpOutcome } from '../../layers/http-request.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
@@ -111,8 +112,8 @@ function simulateRoute(
   const access = [...checkNginxAccess(context, model, ingress, branch, request), ...(snippet ? [snippet.hop] : [])]
   // The request goes no further. The simulation's steps are attached to the first hop.
   if (verdictOf(access) === 'fails' || hasNoRule || ruleBackends.length === 0) {
-    const fix = 'see the steps of this hop with -v'
-    const firstHop = access[0] ?? unknownHop('route', { what: 'the location has no backend', object, fix })
+    const doubt = { reason: unsimulated('location without a backend'), fix: 'try the request' }
+    const firstHop = access[0] ?? unknownHop('route', { what: 'the location has no backend', object, ...doubt })
     return { plan: [{ ...firstHop, steps }, ...access.slice(1)] }
   }
   return {

@@ -3,10 +3,11 @@
 // `default`. `rankHostMatch` is 0 for an exact host, higher for a weaker match, and undefined for none.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { isAccessControlKey, vendorAnnotations } from '../../input/vendor-annotations.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { continueUnlessFailed, type Hop, passingHop, unknownHop } from '../hop.ts'
+import { continueUnlessFailed, type Hop, passingHop, unknownHop, weakenHop } from '../hop.ts'
 import type { RouteResult } from '../plan.ts'
 import type { WebRequest } from '../web/web-request.ts'
 import {
@@ -47,7 +48,7 @@ export function routeByIngressSpec(
       annotations.some((key) => /regex|matcher|app-root|redirect-|conditions/.test(key))
     if (!mayMatch) return { plan: [hop] }
     const fix = 'the specification says 404, but this controller may differ; try the request'
-    return { plan: [{ ...hop, verdict: 'unknown', fix }] }
+    return { plan: [weakenHop(hop, { reason: unsimulated('unmatched path'), fix })] }
   }
   // An annotation may change the result if its name suggests access control (`isAccessControlKey`), custom actions or
   // conditions, or a configuration snippet.
@@ -61,6 +62,7 @@ export function routeByIngressSpec(
         what: `the controller decides whether ${rule.path} matches ${path}`,
         object,
         field: `${rule.field}.pathType`,
+        reason: unsimulated('path pattern'),
         fix: 'use pathType Prefix or Exact',
       }),
     )
@@ -70,6 +72,7 @@ export function routeByIngressSpec(
         what: `the annotation ${decidingAnnotation} is not evaluated`,
         object,
         field: `metadata.annotations["${decidingAnnotation}"]`,
+        reason: unsimulated(decidingAnnotation),
         fix: "see the controller's documentation, or try the request",
       }),
     )

@@ -5,6 +5,7 @@
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import type { InferredController } from '../../cluster/controllers.ts'
+import { missingObject } from '../../cluster/doubt-reason.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { commandArgsOf } from '../../input/pod-ports.ts'
 import { withField } from '../edit.ts'
@@ -81,6 +82,7 @@ function checkIngressClass(
   return [
     (isIgnored ? failingHop : unknownHop)('route', {
       ...problem,
+      reason: missingObject({ kind: 'IngressClass' }),
       what: 'the Ingress has no class, and only some controllers serve such Ingresses',
     }),
   ]
@@ -110,6 +112,7 @@ function checkIngressStatus(
       what: `${printRef(object)} has no address in its status, and no controller for ${className ? `class ${className}` : 'it'} was found`,
       object,
       field: 'status.loadBalancer',
+      reason: missingObject({ kind: 'Pod', name: className }),
       fix: "check the class and the controller's logs, or install a controller",
     }),
   ]

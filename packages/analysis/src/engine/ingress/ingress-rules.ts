@@ -5,6 +5,7 @@
 // run.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
 import { nextStep, type StepPlan } from '../plan.ts'
@@ -76,6 +77,7 @@ export function planIngressBackend(
         what: 'the backend is defined by the controller, not by a Service',
         object: owner,
         field: backendField,
+        reason: unsimulated('backend of the controller'),
         fix: "see the controller's documentation",
       }),
     ]

@@ -5,6 +5,7 @@
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import type { Decision, RequestBranch } from '@kubewire/nginx-gen/internal'
+import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { accessControlHops, addSnatWarning } from '../access/access-hops.ts'
 import { extractAccessControls } from '../access/auth-requirements.ts'
 import { authServiceHop } from '../access/auth-service-hop.ts'
@@ -95,7 +96,7 @@ function decisionHops(model: Model, ingress: Ingress, decision: Decision): reado
         unknownHop('route', {
           ...fieldLocatorFor(model, ingress)(credentialKinds[decision.by]),
           what: "the client's credentials decide",
-          fix: 'ask with --credentials none or --credentials all',
+          reason: missingSetting({ name: 'credentials' }),
           needsLogin: true,
         }),
       ]
@@ -105,7 +106,7 @@ function decisionHops(model: Model, ingress: Ingress, decision: Decision): reado
         return [failingHop('route', { what: 'the controller does not proxy the request', object, fix })]
       const what =
         decision.by === 'regex' ? 'a regular expression of the host cannot be evaluated' : 'the location has no backend'
-      return [unknownHop('route', { what, object, fix })]
+      return [unknownHop('route', { what, object, reason: unsimulated(decision.by), fix: 'try the request' })]
     }
     case 'denied': {
       const what = status ? `the controller itself answers ${status}` : 'the controller refuses the connection'

@@ -3,6 +3,7 @@
 
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
+import { invalidField } from '../../cluster/doubt-reason.ts'
 import type { FieldLocator } from '../access/access-hops.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
@@ -72,6 +73,7 @@ export function configProblemHop(context: ExplainContext, problem: Problem, what
     object,
     field,
     message,
+    reason: invalidField(field),
     fix: 'correct the field',
   })
 }

@@ -100,7 +100,7 @@ export function evaluatePolicyAccess(
   })
   // A decision is true, false, or a string that says why it could not be made.
   if (endpointDecisions.includes(true) && endpointDecisions.includes(false)) return 'partly allowed'
-  if (endpointDecisions.some((match) => typeof match === 'string')) return 'not known'
+  if (endpointDecisions.some((match) => typeof match === 'object')) return 'not known'
   return endpointDecisions[0] ? 'allowed' : 'denied'
 }
 

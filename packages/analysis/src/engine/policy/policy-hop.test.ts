@@ -58,14 +58,14 @@ describe('a connection is not decided', () => {
       [admitting({ form: [peer('other')] })],
       {},
       'unknown at ingress: NetworkPolicy p',
-      { says: /TCP 8080 from .*form/, fix: /that object/ },
+      { says: /TCP 8080 from .*form/, fix: /correct the field/ },
     ],
     [
       'by one on a cluster',
       [admitting({ form: [peer('other')] })],
       { isCluster: true },
       'unknown at ingress: NetworkPolicy p',
-      { fix: /that object/ },
+      { fix: /correct the field/ },
     ],
     ['by policies that RBAC hides', [], { hiddenKinds: ['NetworkPolicy'] }, 'unknown at egress', { fix: /permission/ }],
     [

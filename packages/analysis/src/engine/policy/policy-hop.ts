@@ -38,22 +38,10 @@ function checkDirection(
   const { verdict, isolatingPolicies, ruleResults, undecidedPolicy } = decision
   const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${printPeer(peerEnd)}`
   const steps = explainRules(decision)
-  if (typeof verdict === 'string') {
-    const whyUndecided = verdict
-    // On a live cluster, an undecided result that no policy causes is attributed to a missing RBAC permission to list
-    // policies. `whyUndecided` then names that permission.
-    const fix =
-      context.input.isCluster && undecidedPolicy === undefined
-        ? 'run it as a user with that permission'
-        : 'check that object, or try the connection'
-    return [
-      unknownHop(direction, {
-        what: `${traffic} may be denied: ${whyUndecided}`,
-        object: undecidedPolicy && otherApiPolicyRef(undecidedPolicy),
-        fix,
-        steps,
-      }),
-    ]
+  if (typeof verdict === 'object') {
+    const what = `${traffic} may be denied: ${verdict.what}`
+    const object = undecidedPolicy && otherApiPolicyRef(undecidedPolicy)
+    return [unknownHop(direction, { ...verdict, what, object, steps })]
   }
   if (!verdict) {
     const denial = { context, flow, direction, decision, pod: selectedEnd.pod, peerEnd, traffic, call }
@@ -72,7 +60,7 @@ function checkDirection(
 
 function explainRules({ isolatingPolicies, ruleResults }: PolicyDecision): readonly Explanation[] {
   const describeMatch = (match: PolicyMatch): string => {
-    if (typeof match === 'string') return `may match (${match})`
+    if (typeof match === 'object') return `may match (${match.what})`
     return match ? 'match' : 'do not match'
   }
   return isolatingPolicies.map((policy) => {

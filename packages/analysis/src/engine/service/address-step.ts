@@ -5,6 +5,7 @@
 // that is not in the input (`unseen`), or an `address`, such as a node's.
 
 import { contains, type Ip, joinHostPort, type ObjectRef, parseCidr, type Service } from '@kubewire/kube-model'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import type { Flow } from '../../policy/network-policy.ts'
 import { isNodePeer, peerAt } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
@@ -103,10 +104,11 @@ export function throughHeadless(flow: Flow, headless: Service, object: ObjectRef
  */
 function throughPortMapping(context: ExplainContext, { from, target }: StepInputs['address']): StepPlan {
   const request = buildWebRequest(from, target)
-  const portMappingHop = unknownHop('client', {
+  const doubt = {
+    reason: unsimulated('port mapping'),
     what: `${target.host} is the client's own machine; whether port ${request.port} is mapped to the cluster is not known`,
     fix: "check the cluster's port mappings or your port-forward, and ask for what they lead to",
-  })
+  }
   const nodePortCall = findNodePortCall(context, request)
   // Keep the entry points that match the host at all.
   const entryPoints = buildEntryPoints(context, request).filter(({ hostMatchRank }) => hostMatchRank < unmatchedRank)
@@ -114,7 +116,10 @@ function throughPortMapping(context: ExplainContext, { from, target }: StepInput
     ? planServiceCall(context, target, { from, ...nodePortCall })
     : throughEntryPoints(entryPoints, from, request)
   // The alternatives are that the port leads to the cluster, and that it does not (the empty plan).
-  return [portMappingHop, forkAlternatives([plan, []], 'the port may be mapped elsewhere', portMappingHop.fix ?? '')]
+  return [
+    unknownHop('client', doubt),
+    forkAlternatives([plan, []], { ...doubt, what: 'the port may be mapped elsewhere' }),
+  ]
 }
 
 /** Finds the Service port whose node port is the request's port. */

@@ -4,6 +4,7 @@
 // A hop's stage is `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
 
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
+import { invalidField, missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { declaredPorts, probablyLacksPort } from '../../input/pod-ports.ts'
 import { printLabels } from '../../input/selector-miss.ts'
@@ -35,6 +36,7 @@ export function runEndpointStep(context: ExplainContext, { flow, call }: StepInp
     return [
       unknownHop('backend', {
         what: `no Service or Pod in the input has ${to.ip?.text ?? 'that name'}, so what answers on ${protocol} ${port} is not known`,
+        reason: unsimulated('upstream'),
         fix: 'try the connection; if it is served by this cluster, add its manifests to the input',
       }),
     ]
@@ -62,6 +64,7 @@ function unseenPodPolicyHops(context: ExplainContext, { to }: Flow, { service }:
     unknownHop('ingress', {
       what: `${policy ? printRef(refOf(policy)) : 'a NetworkPolicy'} may select ${printPeer(to)}, whose labels are not known`,
       object: policy && refOf(policy),
+      reason: missingObject({ ...refOf(service), kind: 'Pod' }),
       fix: `it needs the Pods and policies of namespace ${namespace}`,
     }),
   ]
@@ -81,6 +84,7 @@ function checkPodListens(context: ExplainContext, pod: KnownPod, flow: Flow, cal
       what: `${name} gets the connection but is not ready: ${describeUnreadyPod(pod.object)}`,
       object: pod.ref,
       field: 'status',
+      reason: invalidField('status'),
       fix: 'see its events and logs',
     })
   const isSelf = from.kind === 'pod' && from.pod === pod && call === undefined
@@ -88,6 +92,7 @@ function checkPodListens(context: ExplainContext, pod: KnownPod, flow: Flow, cal
     return unknownHop('backend', {
       what: `the connection stays in ${name}, which declares no port`,
       object: pod.ref,
+      reason: invalidField('ports'),
       fix: 'to call another Pod, use the name of its Service',
     })
   const loopbackFlag = isSelf ? undefined : loopbackArgument(pod, port)
@@ -95,6 +100,7 @@ function checkPodListens(context: ExplainContext, pod: KnownPod, flow: Flow, cal
     return unknownHop('backend', {
       what: `${name} is started with ${loopbackFlag}, so it may listen on loopback only`,
       object: pod.ref,
+      reason: invalidField('args'),
       fix: 'make it listen on 0.0.0.0',
     })
   return checkDeclaredPort(context, pod, flow, call)
@@ -129,6 +135,7 @@ function checkDeclaredPort(
   return unknownHop('backend', {
     what: `the connection goes to port ${port} of ${name}, which declares ${declared === '' ? 'no port' : `only ${declared}`}`,
     ...((call && targetPortField(call, protocol)) ?? { object: pod.ref }),
+    reason: invalidField(selectorProblem ? 'spec.selector' : 'targetPort'),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
     // A selector that is too wide is the likelier cause, so it overrides the field and the fix.
     ...selectorProblem,

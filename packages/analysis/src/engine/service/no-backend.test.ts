@@ -199,7 +199,15 @@ describe.each([
     /^select app=x,k8s.io\/part=y$/,
   ],
   ['a typo', 'other', { app: 'shop' }, { app: 'shap' }, fails, 'app=shop', /^select app=shop$/],
-  ['one label more', 'other', { app: 'web' }, { app: 'web', tier: 'front' }, unknown, 'no label tier', /--complete/],
+  [
+    'one label more',
+    'other',
+    { app: 'web' },
+    { app: 'web', tier: 'front' },
+    unknown,
+    'no label tier',
+    /isComplete: true/,
+  ],
   [
     'a role',
     'web',
@@ -209,7 +217,7 @@ describe.each([
     'role=replica',
     /^ask a cluster$/,
   ],
-  ['another namespace', 'shop/web', { app: 'web' }, { app: 'web' }, unknown, 'another namespace', /--complete/],
+  ['another namespace', 'shop/web', { app: 'web' }, { app: 'web' }, unknown, 'another namespace', /isComplete: true/],
 ])('a selector that misses by %s', (_, key, labels, written, verdict, difference, fix) => {
   const objects = [deployment(key, { labels }), service('web', { selector: written })]
   const says = new RegExp(`${key} (has|matches).* ${difference}|${key} has ${difference}`)

@@ -2,7 +2,8 @@
 // ready, or a mismatched port name. Used by `explain` and `--probe`.
 
 import { type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
-import { completenessAdvice } from '../../input/completeness.ts'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { notInInput } from '../../input/completeness.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { declaredPorts, whyNoNamedPort } from '../../input/pod-ports.ts'
 import { findSelectorNearMatch, printLabels } from '../../input/selector-miss.ts'
@@ -53,13 +54,13 @@ interface UnservedPort {
 }
 
 /** Returns an `unknown` hop for a Service whose endpoints cannot be determined without the objects of this `kind`. */
-function unknownEndpointsHop({ context, object, namespace }: UnservedPort, kind: string, message: string): Hop {
+function unknownEndpointsHop({ context, object }: UnservedPort, kind: string, message: string): Hop {
   return unknownHop('backend', {
     what: `the endpoints of ${printRef(object)} are not known`,
     object,
     field: kind === 'Pod' ? 'spec.selector' : '',
     message,
-    fix: completenessAdvice(context.input, kind, namespace),
+    ...notInInput(context.input, { ...object, kind }),
   })
 }
 
@@ -198,6 +199,7 @@ function explainSelector(unservedPort: UnservedPort, selectsWorkload: boolean): 
       object,
       field: 'spec.selector',
       message: `${message}, but such labels are often set at run time`,
+      reason: unsimulated('label that is set at run time'),
       fix: 'ask a cluster',
     })
   // The failure is certain if the input has all Pods, or if the near match is clearly the intended workload.
@@ -211,7 +213,7 @@ function explainSelector(unservedPort: UnservedPort, selectsWorkload: boolean): 
       what,
       object,
       field: 'spec.selector',
-      fix: `to see why, ${completenessAdvice(context.input, 'Pod', namespace)}`,
+      fix: `to see why, ${notInInput(context.input, { kind: 'Pod', namespace }).fix}`,
     })
   return unknownEndpointsHop(unservedPort, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }

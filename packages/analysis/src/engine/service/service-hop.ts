@@ -5,6 +5,7 @@
 // `loadBalancer` or `nodePort`, or by connecting directly to its `endpoints`, as an ingress controller does.
 
 import { type EndpointSlice, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
+import { invalidField, unsimulated } from '../../cluster/doubt-reason.ts'
 import { hasInternalLoadBalancer, isInternalName } from '../../input/access.ts'
 import { findProbeBlockingReadiness } from '../../input/never-ready.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
@@ -26,6 +27,14 @@ import { simulateServiceRules, snatSourceOf } from './service-rules.ts'
 
 /** Checks that the client can reach the Service port and that it has ready endpoints, and then continues to them. */
 export function runServiceStep(context: ExplainContext, call: ServiceCall): StepPlan {
+  const plan = planService(context, call)
+  const { service, port, endpointRole } = call
+  if (endpointRole?.kind === 'dns' || endpointRole?.kind === 'entryPoint') return plan
+  const backend = { service: refOf(service, 'Service'), port }
+  return plan.map((item) => ('verdict' in item ? { ...item, backend } : item))
+}
+
+function planService(context: ExplainContext, call: ServiceCall): StepPlan {
   const { service, via, from } = call
   const object = refOf(service, 'Service')
   const { type, externalName } = service.spec ?? {}
@@ -35,6 +44,7 @@ export function runServiceStep(context: ExplainContext, call: ServiceCall): Step
         what: `${printRef(object)} stands for ${externalName}, which is not followed from here`,
         object,
         field: 'spec.externalName',
+        reason: unsimulated('ExternalName'),
         fix: `explain ${externalName}:${call.port}`,
       }),
     ]
@@ -118,6 +128,7 @@ function forwardToEndpoints(
         what: `kube-proxy leaves this Service to ${proxyName}`,
         object,
         field: 'metadata.labels',
+        reason: unsimulated(proxyName),
         fix: `check ${proxyName}`,
       }),
       ...toEachEndpoint(endpoints),
@@ -130,11 +141,11 @@ function forwardToEndpoints(
   return [
     ...earlierHops,
     hop,
-    forkAlternatives(
-      [toEachEndpoint(reachedEndpoints), toEachEndpoint(reachedEndpoints, node)],
-      "the client's address is replaced by a node's, and network plugins differ in which one policies see",
-      `set externalTrafficPolicy: Local, ${node.isAddressAssumed ? 'add the Nodes to the input, ' : ''}or try the connection`,
-    ),
+    forkAlternatives([toEachEndpoint(reachedEndpoints), toEachEndpoint(reachedEndpoints, node)], {
+      what: "the client's address is replaced by a node's, and network plugins differ in which one policies see",
+      reason: unsimulated('policies after SNAT'),
+      fix: `set externalTrafficPolicy: Local, ${node.isAddressAssumed ? 'add the Nodes to the input, ' : ''}or try the connection`,
+    }),
   ]
 }
 
@@ -145,8 +156,9 @@ function checkLoadBalancer(
 ): readonly Hop[] {
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
+  const isOnInternet = !context.isOnPrivateNetwork && isInternetClient(context, from)
   // `ip` is the destination address. It is undefined unless the client connects to a specific one.
-  if (ip === undefined && isInternetClient(context, from) && hasInternalLoadBalancer(service))
+  if (ip === undefined && isOnInternet && hasInternalLoadBalancer(service))
     return [
       failingHop('service', {
         what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,
@@ -165,6 +177,7 @@ function checkLoadBalancer(
       what: `the load balancer of ${printRef(object)} is pending: it has no address`,
       object,
       field: 'status.loadBalancer',
+      reason: invalidField('status.loadBalancer'),
       fix: 'see the events of the Service; without a load balancer controller, use its node port',
     }),
   ]
@@ -175,7 +188,14 @@ function meshHops({ input }: ExplainContext, { service, from, via }: ServiceCall
   const route = from.kind === 'pod' && via === 'clusterIP' ? meshRouteFor(input.objects, service) : undefined
   if (route === undefined) return []
   const what = `${printRef(route)} routes the requests of mesh clients for this Service, and is not evaluated`
-  return [unknownHop('route', { what, object: route, fix: 'check it with istioctl analyze, or try the request' })]
+  return [
+    unknownHop('route', {
+      what,
+      object: route,
+      reason: unsimulated(route.kind),
+      fix: 'check it with istioctl analyze, or try the request',
+    }),
+  ]
 }
 
 function noSuchPortHop(context: ExplainContext, service: Service, { port, protocol }: ServiceCall): Hop {

@@ -167,7 +167,7 @@ describe('loadBalancerSourceRanges', () => {
         [ranges('192.0.2.0/24', '198.51.100.0/24')],
         {},
         `unknown ${cause}`,
-        { says: both, fix: /--from/, ...only('web-1') },
+        { says: both, fix: /address as from/, ...only('web-1') },
       ],
       ['nor for a Pod whose address is assumed', [ranges('192.0.2.0/24')], { from: 'deploy/job' }, `unknown ${cause}`],
       ['drop a Pod by its address', [ranges('192.0.2.0/24')], { from: 'pod/client' }, `fails ${cause}`],

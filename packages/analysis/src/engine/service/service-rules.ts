@@ -8,6 +8,7 @@ import {
   type EndpointSlice,
   type Explanation,
   familyBits,
+  groupBy,
   type Ip,
   keyOf,
   parseCidr,
@@ -17,8 +18,9 @@ import {
   type ServicePort,
   snapshotOf,
 } from '@kubewire/kube-model'
+import { missingSetting } from '../../cluster/doubt-reason.ts'
 import { isPlacementInvented } from '../../cluster/networks.ts'
-import { hasInventedPlacement } from '../../cluster/packet-doubts.ts'
+import { hasInventedPlacement, unknownPlacement } from '../../cluster/packet-doubts.ts'
 import { localAddresses, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { parseNodeAddress } from '../../layers/packet-on-node.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
@@ -170,7 +172,7 @@ function sourceRangeHop({ call, reachedEndpoints, steps }: Simulation): Hop | un
     return unknownHop('service', {
       ...problem,
       what: `only ${ranges.join(', ')} may connect, and the client's address is not known`,
-      fix: 'pass it with --from ADDRESS',
+      reason: missingSetting({ name: 'from' }),
     })
   const isInRanges = ranges.flatMap((text) => parseCidr(text.trim()) ?? []).some((range) => contains(range, source))
   if (reachedEndpoints.length > 0 || isInRanges) return undefined
@@ -184,10 +186,11 @@ function sourceRangeHop({ call, reachedEndpoints, steps }: Simulation): Hop | un
 /** For a traffic policy that is Local, returns a hop if the packet's node has no endpoint or may have none. */
 function localPolicyHop(
   { snapshot }: ExplainContext,
-  { call: { service, via }, endpoints, reachedEndpoints, steps }: Simulation,
+  { call, endpoints, reachedEndpoints, steps }: Simulation,
   policyField: string,
   { node, isNodeKnown }: { readonly node: string | undefined; readonly isNodeKnown: boolean },
 ): Hop | undefined {
+  const { service, via } = call
   const fix = 'set it to Cluster, or run a Pod on every node'
   const candidateFixes = [{ instruction: fix, changedObject: withField(service, `spec.${policyField}`, 'Cluster') }]
   const problem = { object: refOf(service, 'Service'), field: `spec.${policyField}`, steps, fix, candidateFixes }
@@ -196,14 +199,30 @@ function localPolicyHop(
       ...problem,
       what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
     })
-  // A DaemonSet is assumed to have an endpoint on every node, and a load balancer chooses a node that has one.
-  const isDaemonSet = endpoints.some(
-    ({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet' && !isPlacementInvented(snapshot, peer.pod),
-  )
-  if (isNodeKnown || isDaemonSet || via === 'loadBalancer') return undefined
+  // A load balancer chooses a node that has an endpoint.
+  if (isNodeKnown || via === 'loadBalancer' || hasDaemonSetEndpoint(snapshot, call, endpoints, node)) return undefined
   return unknownHop('service', {
     ...problem,
     what: "the policy is Local, and it is not known whether the connection's node has an endpoint",
+    ...unknownPlacement(problem.object),
+    candidateFixes: [],
+  })
+}
+
+/** Reports whether a DaemonSet behind the Service runs on `node` or, if the client may run anywhere, on every node. */
+function hasDaemonSetEndpoint(
+  snapshot: ExplainContext['snapshot'],
+  { from }: ServiceCall,
+  endpoints: readonly ServiceEndpoint[],
+  node: string | undefined,
+): boolean {
+  const isNodeCertain = node !== undefined && (from.kind !== 'pod' || !isPlacementInvented(snapshot, from.pod))
+  const pods = endpoints.flatMap(({ peer }) =>
+    peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet' ? peer.pod : [],
+  )
+  return [...groupBy(pods, ({ ref }) => ref.name).values()].some((ofDaemonSet) => {
+    const onNode = isNodeCertain ? ofDaemonSet.filter(({ nodeName }) => nodeName === node) : []
+    return (onNode.length > 0 ? onNode : ofDaemonSet).every((pod) => !isPlacementInvented(snapshot, pod))
   })
 }
 

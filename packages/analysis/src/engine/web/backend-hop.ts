@@ -7,7 +7,7 @@ import { printObjectRef } from '../../input/environments.ts'
 import { similarServices } from '../../input/similar-services.ts'
 import { type CandidateFix, withField } from '../edit.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
-import { failingHop, type Hop } from '../hop.ts'
+import { type EngineHop, failingHop, type Hop } from '../hop.ts'
 import { nextStep, type StepInputs, type StepPlan } from '../plan.ts'
 import type { BackendReference } from './web-request.ts'
 
@@ -27,7 +27,7 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
   return [nextStep('service', { from, service, port: servicePort?.port ?? Number(port), protocol, via: 'endpoints' })]
 }
 
-function missingServiceHop(context: ExplainContext, reference: BackendReference): Hop {
+function missingServiceHop(context: ExplainContext, reference: BackendReference): EngineHop {
   const { owner, field, service: ref } = reference
   const similar = similarServices(context.snapshot.services, ref.name, ref.namespace)
   const inSameNamespace = similar.find(({ metadata }) => metadata?.namespace === ref.namespace)
@@ -39,7 +39,8 @@ function missingServiceHop(context: ExplainContext, reference: BackendReference)
     ? backendReferenceEdits(context, reference, 'name', inSameNamespace.metadata?.name, fix)
     : []
   const hint = closest ? `; there is Service ${keyOf(closest)}` : ''
-  return missingObjectHop(context, 'service', ref, { object: owner, field, fix, candidateFixes }, hint)
+  const hop = missingObjectHop(context, 'service', ref, { object: owner, field, fix, candidateFixes }, hint)
+  return { ...hop, backend: { service: ref, port: reference.port } }
 }
 
 /** `ports` are the Service's ports that have the protocol of the reference. */

@@ -3,6 +3,7 @@
 
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
@@ -48,8 +49,11 @@ export function throughBestEntryPoints(
   const best = entryPoints.filter((one) => one.hostMatchRank === rank)
   return forkAlternatives(
     best.map((entryPoint) => [stepFor(entryPoint)]),
-    `${best.map(({ name }) => name).join(' and ')} both claim the host`,
-    "ask for the address of one, with -H 'Host: …'",
+    {
+      what: `${best.map(({ name }) => name).join(' and ')} both claim the host`,
+      reason: unsimulated('public DNS'),
+      fix: 'connect to the address of one, and send the host in the Host header',
+    },
   )
 }
 

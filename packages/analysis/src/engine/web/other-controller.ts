@@ -26,7 +26,7 @@ export function explainOtherController(
   const { scheme = 'http', path = '/', port = scheme === 'https' ? 443 : 80 } = request
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
-  const context = createExplainContext(input, { ingress })
+  const context = createExplainContext(input, { ingress, syntax: 'command' })
   // `lacksUrl` would mean that the user gave only `HOST:PORT`.
   const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
   // An entry point is an Ingress class or Gateway, and a lower rank is a closer match. Keep those that name the host

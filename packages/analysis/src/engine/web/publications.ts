@@ -30,6 +30,8 @@ export interface Publication {
    * passthrough, and HTTPS otherwise.
    */
   readonly isSecondaryScheme?: boolean
+  /** True if the route's Gateway is not in the input, so that the request's scheme, host and port are guesses. */
+  readonly lacksGateway?: boolean
 }
 
 /**
@@ -118,22 +120,25 @@ function routePublications({ snapshot }: Input): readonly Publication[] {
   // `undefined` excludes no Gateway, so all are resolved by the Gateway API specification, whatever their controller.
   // `placeholderGatewayKeys` has the Gateways that routes refer to but that are not in the input.
   const { resolution, placeholderGatewayKeys } = resolveOtherGateways(snapshot, undefined)
-  return resolution.gateways.flatMap(({ object, listeners }) => [
-    // Streams are the routes that forward whole connections, such as TCPRoute and UDPRoute.
-    ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
-      owner: route,
-      service,
-      port: servicePort,
-      sampleRequest: {
-        to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}`,
-      },
-    })),
-    // HTTPRoutes and GRPCRoutes. `servedRules` reads only the listeners, but expects them nested in this way.
-    ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) => {
-      const listener = placeholderGatewayKeys.has(keyOf(object)) ? assumedListener(rule.listener) : rule.listener.object
-      return rulePublications(snapshot, rule, listener)
-    }),
-  ])
+  return resolution.gateways.flatMap(({ object, listeners }) => {
+    const lacksGateway = placeholderGatewayKeys.has(keyOf(object))
+    return [
+      // Streams are the routes that forward whole connections, such as TCPRoute and UDPRoute.
+      ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
+        owner: route,
+        service,
+        port: servicePort,
+        sampleRequest: {
+          to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}`,
+        },
+      })),
+      // HTTPRoutes and GRPCRoutes. `servedRules` reads only the listeners, but expects them nested in this way.
+      ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) => {
+        const listener = lacksGateway ? assumedListener(rule.listener) : rule.listener.object
+        return rulePublications(snapshot, rule, listener)
+      }),
+    ].map((publication) => ({ ...publication, ...(lacksGateway && { lacksGateway }) }))
+  })
 }
 
 /** The protocol and port with which a client connects to a listener. */

@@ -1,8 +1,11 @@
 // Finds the network paths from outside the cluster to a Service through Ingresses and routes, for `explain` and the
 // isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
 // every request.
+
 import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { vendorRoutesIn } from '../../input/vendor-objects.ts'
+import type { Doubt } from '../../cluster/doubt.ts'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { vendorObjectsWithBackend, vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, unknownHop } from '../hop.ts'
 import { nginxAnnotationPrefix } from '../ingress/ingress-rules.ts'
@@ -17,9 +20,14 @@ export interface NetworkPath extends FollowedPath {
 
 /** Creates a path with the verdict `unknown`, for a route that is not evaluated. */
 export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
+  const reason = unsimulated(object?.kind ?? 'route')
+  return doubtfulPath({ what, object, reason, fix: 'check it, or try the connection' })
+}
+
+export function doubtfulPath(doubt: Doubt): NetworkPath {
   return {
-    name: object ? printRef(object) : 'another way',
-    hops: [unknownHop('route', { what, object, fix: 'check it, or try the connection' })],
+    name: doubt.object ? printRef(doubt.object) : 'another way',
+    hops: [unknownHop('route', doubt)],
     reachedBackends: [],
   }
 }
@@ -45,7 +53,10 @@ export function findPublishedPaths(
   const paths = rules
     .filter((rule) => isAllPorts || [servicePort?.port, servicePort?.name, servicePort?.targetPort].includes(rule.port))
     .map((rule) => conclusivePath(rule, simulateRequest(rule.sampleRequest)))
-  return [...paths, ...pathsOutsideRules(context, service, rules.length > 0)]
+  const actionPaths = listPublications(context.input)
+    .filter((rule) => isAlbActionFor(context, rule, refOf(service, 'Service')))
+    .map((rule) => conclusivePath(rule, simulateRequest(rule.sampleRequest)))
+  return [...paths, ...actionPaths, ...pathsOutsideRules(context, service, rules.length > 0)]
 }
 
 /**
@@ -94,7 +105,10 @@ function pathsOutsideRules(
     one.service !== undefined && printRef(one.service) === printRef(ref)
   // The nginx configuration that each simulated ingress controller derives from the input.
   const models = cluster.controllers().map(({ translation }) => translation.value)
-  const vendorRoutes = vendorRoutesIn(input.objects).filter((one) => 'spec' in one && mentionsService(one.spec, ref))
+  const vendorRoutes = new Set([
+    ...vendorRoutesIn(input.objects).filter((one) => 'spec' in one && mentionsService(one.spec, ref)),
+    ...vendorObjectsWithBackend(input.objects, ref),
+  ])
   const annotatedIngresses = [...input.snapshot.ingresses].filter((one) => hasAnnotationFor(one, ref))
   const isStream = models.some(({ stream }) => stream.some(isService))
   // A backend of the controller that no rule refers to must be used by one of its settings.
@@ -103,7 +117,7 @@ function pathsOutsideRules(
     ...annotatedIngresses.map((one) =>
       unknownPath(`an annotation of ${printRef(refOf(one))} sends requests to ${keyOf(service)}`, refOf(one)),
     ),
-    ...vendorRoutes.map((one) =>
+    ...[...vendorRoutes].map((one) =>
       unknownPath(`${printRef(refOf(one))} names ${ref.name} and is not evaluated`, refOf(one)),
     ),
     ...(isStream ? [unknownPath(`the controller's tcp-services or udp-services name ${keyOf(service)}`, ref)] : []),
@@ -116,6 +130,15 @@ function pathsOutsideRules(
         ]
       : []),
   ]
+}
+
+/** Reports whether a rule's backend is an action of the AWS Load Balancer Controller that forwards to the Service. */
+function isAlbActionFor({ snapshot }: ExplainContext, rule: Publication, { namespace, name }: ObjectRef): boolean {
+  if (rule.port !== 'use-annotation' || rule.owner.namespace !== namespace) return false
+  const { annotations = {} } = snapshot.ingresses.get(rule.owner.name, namespace)?.metadata ?? {}
+  const action = String(annotations[`alb.ingress.kubernetes.io/actions.${rule.service.name}`])
+  // The controller decodes the JSON as Go does, which ignores the case of keys.
+  return [...action.matchAll(/"serviceName"\s*:\s*"([^"]*)"/gi)].some(([, target]) => target === name)
 }
 
 /** Looks for the Service's name or DNS name among all words of a spec, whose format is unknown. */

@@ -2,7 +2,8 @@
 // by something that is not evaluated, such as the routing API of another product.
 
 import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
-import { completenessAdvice } from '../../input/completeness.ts'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { notInInput } from '../../input/completeness.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { mayHideObjects } from '../../input/input.ts'
 import {
@@ -49,11 +50,12 @@ export function unservedHostHop(context: ExplainContext, host: string, expectsCl
     field: closest?.field ?? '',
   }
   if (!context.inputHasAll('Ingress'))
-    return unknownHop('route', { ...problem, fix: completenessAdvice(context.input, 'Ingress') })
+    return unknownHop('route', { ...problem, ...notInInput(context.input, { kind: 'Ingress' }) })
   if (expectsClusterHost && !mayBeServedElsewhere(context))
     return failingHop('route', { ...problem, fix: 'add a rule for the host, or correct it' })
   return unknownHop('route', {
     ...problem,
+    reason: unsimulated('upstream'),
     fix: 'it is served outside the cluster, by another routing API or not at all; try the request',
   })
 }
@@ -70,6 +72,7 @@ export function checkVendorRoutes(
     unknownHop('route', {
       what: `${printRef(refOf(vendor))} names ${host} and is not evaluated`,
       object: refOf(vendor),
+      reason: unsimulated(refOf(vendor).kind),
       fix: 'check that object, or try the request',
     })
   )
@@ -92,6 +95,7 @@ export function possibleExactHostHop({ input }: ExplainContext, host: string): H
     : unknownHop('route', {
         what: `${name} names ${host} and is not evaluated; it may create an Ingress or route for it`,
         object,
+        reason: unsimulated(object?.kind ?? 'unrendered part'),
         fix: 'add what it creates to the files, or ask a cluster',
       })
 }

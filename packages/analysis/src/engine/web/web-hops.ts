@@ -3,9 +3,11 @@
 // An *entry point* is an Ingress class or Gateway that could take the request.
 
 import { printRef, type Service } from '@kubewire/kube-model'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { webPortDoubt } from '../../cluster/port-doubts.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isInternetClient, peerOf } from '../clients/peers.ts'
+import { combineChoices } from '../combine-paths.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
 import {
@@ -13,6 +15,7 @@ import {
   type EntryPoint,
   forkAlternatives,
   nextStep,
+  type ServiceCall,
   type StepInputs,
   type StepPlan,
   splitTraffic,
@@ -21,11 +24,11 @@ import { findPortByNumber } from '../service/service-addresses.ts'
 import { findControllerServices } from './controller-pods.ts'
 import { nextRouteStep } from './entry-points.ts'
 import { noteServerNameMismatch } from './handshake.ts'
-import { findFrontingService, type WebRequest } from './web-request.ts'
+import { findFrontingServices, type WebRequest } from './web-request.ts'
 
 /**
  * Follows a client that connects to a host name, not to a specific Service or Pod, as far as the controller. The path
- * leads through the controller's load balancer if it has one.
+ * leads through the most open of the controller's load balancers, if it has any.
  */
 export function runEntryPointStep(
   context: ExplainContext,
@@ -50,14 +53,16 @@ export function runEntryPointStep(
     context.notes.add(`${what}; the client is taken to be on its network`)
   }
   const flow = { from, port: request.port, protocol: request.protocol }
-  const service = entryPointService(context, entryPoint, request)
+  const services = entryPointServices(context, entryPoint, request)
   const readyPods = pods.filter(({ isReady }) => isReady)
-  const isLoadBalancer = service?.spec?.type === 'LoadBalancer'
+  const through = (service: Service, via: ServiceCall['via']): StepPlan => [
+    nextStep('service', { ...flow, service, via, endpointRole: { kind: 'entryPoint', entryPoint, request } }),
+  ]
+  const loadBalancers = services.filter(({ spec }) => spec?.type === 'LoadBalancer')
+  if (loadBalancers.length > 0)
+    return [{ branches: loadBalancers.map((service) => through(service, 'loadBalancer')), join: combineChoices }]
   // Without a ready controller Pod, the Service step finds the endpoints, or explains why there are none.
-  if (service !== undefined && (isLoadBalancer || readyPods.length === 0)) {
-    const via = isLoadBalancer ? 'loadBalancer' : 'endpoints'
-    return [nextStep('service', { ...flow, service, via, endpointRole: { kind: 'entryPoint', entryPoint, request } })]
-  }
+  if (services[0] !== undefined && readyPods.length === 0) return through(services[0], 'endpoints')
   // No Service is followed here, so the destination that the client's egress policy sees is not known. It is either an
   // external address, or the controller's Pod if kube-proxy translates that address on the node.
   const destinations: readonly FlowEnd[] = [
@@ -69,8 +74,11 @@ export function runEntryPointStep(
   return [
     forkAlternatives(
       destinations.map((to) => [nextStep('policy', { flow: { ...flow, to }, directions: ['egress'] })]),
-      "it is not known whether the host's address is inside the cluster",
-      'try the request',
+      {
+        what: "it is not known whether the host's address is inside the cluster",
+        reason: unsimulated('public DNS'),
+        fix: 'try the request',
+      },
     ),
     splitTraffic(
       controllers.map((pod) => [nextRouteStep(entryPoint, pod, request)]),
@@ -79,15 +87,15 @@ export function runEntryPointStep(
   ]
 }
 
-/** Returns the Service that exposes the request's port of an Ingress class or Gateway. */
-function entryPointService(
+/** Returns the Services that expose the request's port of an Ingress class or Gateway. */
+function entryPointServices(
   context: ExplainContext,
   { gateway, pods, trafficKind }: EntryPoint,
   { port, protocol }: WebRequest,
-): Service | undefined {
-  if (gateway?.services.length) return gateway.services.find((service) => findPortByNumber(service, port, protocol))
+): readonly Service[] {
+  if (gateway?.services.length) return gateway.services.filter((service) => findPortByNumber(service, port, protocol))
   const hasListener = trafficKind !== undefined
-  return hasListener ? findFrontingService(context, pods, port, protocol) : undefined
+  return hasListener ? findFrontingServices(context, pods, port, protocol) : []
 }
 
 const maxRedirects = 10

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { deployment, service } from '../../testing/objects.ts'
 import { createExplainContext } from '../explain-context.ts'
-import { findFrontingService, isHttp } from './web-request.ts'
+import { findFrontingServices, isHttp } from './web-request.ts'
 
 it.each([
   [false, 'TCP', 8080, true],
@@ -27,5 +27,5 @@ it.each([
   ['is not that of its webhook or metrics', [own('edge-admission'), own('edge-metrics')], undefined],
 ])('the Service in front of a controller %s', (_, services, name) => {
   const context = createExplainContext(toInput([deployment('edge'), deployment('old-edge'), ...services]), {})
-  expect(findFrontingService(context, context.pods.all, 80)?.metadata.name).toBe(name)
+  expect(findFrontingServices(context, context.pods.all, 80)[0]?.metadata.name).toBe(name)
 })

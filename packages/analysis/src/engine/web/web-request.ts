@@ -3,6 +3,7 @@
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
+import { hasInternalLoadBalancer } from '../../input/access.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import type { Credential } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
@@ -61,13 +62,15 @@ export interface BackendReference {
   readonly protocol?: string
 }
 
-/** Returns a Service that selects the controller's `pods` and exposes `port`, preferring one of type LoadBalancer. */
-export function findFrontingService(
+/** Returns the Services that select the controller's `pods` and expose `port`: first public load balancers, then internal ones. */
+export function findFrontingServices(
   context: ExplainContext,
   pods: readonly KnownPod[],
   port: number,
   protocol = 'TCP',
-): Service | undefined {
+): readonly Service[] {
   const selecting = findControllerServices(context, pods).filter((service) => findPortByNumber(service, port, protocol))
-  return selecting.find(({ spec }) => spec?.type === 'LoadBalancer') ?? selecting[0]
+  const rankOf = (service: Service): number =>
+    service.spec?.type === 'LoadBalancer' ? Number(hasInternalLoadBalancer(service)) : 2
+  return selecting.toSorted((a, b) => rankOf(a) - rankOf(b))
 }

@@ -64,7 +64,7 @@ function findingForPod(
   const message = `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`
   // Unless the input is known to be the whole cluster, an undecided result is only a note with this text.
   const noteIfIncomplete =
-    verdict === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${verdict}`
+    verdict === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${verdict.what}`
   return finding(policy, 'spec.egress', message, noteIfIncomplete)
 }
 

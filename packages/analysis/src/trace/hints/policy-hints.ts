@@ -4,8 +4,9 @@
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
 import { peerAt } from '../../engine/clients/peers.ts'
+import { summarizeTrafficShares } from '../../engine/combine-paths.ts'
 import { createExplainContext } from '../../engine/explain-context.ts'
-import { combineTrafficShares, decidingHop } from '../../engine/hop.ts'
+import { decidingHop } from '../../engine/hop.ts'
 import { runPlan } from '../../engine/hops.ts'
 import { planEndpointArrival } from '../../engine/plan.ts'
 import { servicesWithAddress } from '../../engine/service/service-addresses.ts'
@@ -46,7 +47,7 @@ export function networkPolicyHints(
     )
   })
   // Take the endpoint with the worst result, and the step that causes it. There is none if every policy check passes.
-  const hop = decidingHop(combineTrafficShares(paths, 'endpoints'))
+  const hop = decidingHop(summarizeTrafficShares(paths, 'endpoints'))
   return hop === undefined
     ? []
     : [{ where: hop.verdict === 'unknown' ? 'not evaluated' : 'denied', what: hop.what, origin: hop.objects }]

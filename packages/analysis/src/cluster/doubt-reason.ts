@@ -1,0 +1,42 @@
+// The three reasons for which an answer can be undecided. They are data, so that `diff` can compare them and each entry
+// point can print its own remedy. A reason never names the Ingress, route or policy that raises it.
+
+/** A fact that the user can state instead of adding objects. */
+export type Setting =
+  | { readonly name: 'complete' | 'podCidr' | 'from' | 'credentials' }
+  /** The request's Host header. `value` is an example. */
+  | { readonly name: 'host'; readonly value: string }
+  /** Keys of the ingress controller's ConfigMap. */
+  | { readonly name: 'configMap'; readonly keys: readonly string[] }
+  /** A flag of the ingress controller, without its dashes. `value` is an example or a placeholder. */
+  | { readonly name: 'flag'; readonly flag: string; readonly value: string }
+
+/** An object that the input lacks. For Pods and EndpointSlices, `name` is that of their Service or controller. */
+export interface MissingObject {
+  readonly kind: string
+  readonly namespace?: string | undefined
+  readonly name?: string | undefined
+}
+
+export type DoubtReason =
+  /** Adding the object decides the answer, and so does the setting. */
+  | { readonly kind: 'missing'; readonly object?: MissingObject; readonly setting?: Setting }
+  /** The field has no list indices, because they change when rules are moved. */
+  | { readonly kind: 'invalid'; readonly field: string }
+  | { readonly kind: 'unsimulated'; readonly feature: string }
+
+export function missingObject({ kind, namespace, name }: MissingObject, setting?: Setting): DoubtReason {
+  return { kind: 'missing', object: { kind, namespace, name }, ...(setting && { setting }) }
+}
+
+export function missingSetting(setting: Setting): DoubtReason {
+  return { kind: 'missing', setting }
+}
+
+export function invalidField(field: string): DoubtReason {
+  return { kind: 'invalid', field: field.replaceAll(/\[\d+\]/g, '') }
+}
+
+export function unsimulated(feature: string): DoubtReason {
+  return { kind: 'unsimulated', feature }
+}
