@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path'
 import { titledListLines } from '@kubewire/analysis/internal'
 import {
   configFileName,
+  type Environment,
   environmentsOf,
   isDirectory,
   type RepositoryConfig,
@@ -24,6 +25,7 @@ import { printStarterConfig } from '../starter/print-config.ts'
 import {
   createCachedRenderer,
   describeConfigGaps,
+  describeEnvironmentsToJoin,
   proposeConfig,
   type RenderEnvironment,
   tryRendering,
@@ -85,8 +87,10 @@ export const command: CliCommand = defineCommand({
 /** `kubewire init`: writes a new kubewire.yaml, or prints it with `--dry-run`. */
 function initConfig(context: InitContext): void {
   const { values, output, directory, configPath, render } = context
+  const proposal = proposeConfig(directory, render)
+  writeStderrLines(output, describeEnvironmentsToJoin(declaredEnvironments(directory), proposal))
   rejectExistingConfig(context)
-  const rendered = renderWithAdvice(proposeConfig(directory, render), context)
+  const rendered = renderWithAdvice(proposal, context)
   // The second argument lists the environments to comment out. Only `--ci` does that.
   const text = printStarterConfig(
     rendered.map(({ environment }) => environment),
@@ -140,6 +144,17 @@ function runAccept({ values, explicitFlags, output, directory, configPath, rende
   // Despite its type, the value of this flag is `undefined` unless the user gave it, so convert it to a boolean.
   const allowsDownloads = explicitFlags.has('allow-downloads') && values['allow-downloads']
   return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads }, output)
+}
+
+/** An invalid kubewire.yaml declares none, so that `--dry-run` can still print a new one. */
+function declaredEnvironments(directory: string): readonly Environment[] {
+  try {
+    const config = readConfigAt(directory)
+    return config ? environmentsOf(config) : []
+  } catch (error) {
+    if (error instanceof InputError) return []
+    throw error
+  }
 }
 
 function rejectExistingConfig({ values, configPath }: InitContext): void {

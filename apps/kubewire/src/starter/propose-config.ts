@@ -2,11 +2,13 @@
 // such as staging and production. Each has sources: the charts, kustomizations and manifests that are deployed
 // together.
 
+import { resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import { titledListLines } from '@kubewire/analysis/internal'
 import {
   type Environment,
   environmentsOf,
+  isInside,
   loadEnvironment,
   type ProjectSettings,
   pathOfSource,
@@ -86,8 +88,8 @@ function lacksSnippetSettings({ environment, input }: RenderedEnvironment): bool
 }
 
 /**
- * Describes what the existing kubewire.yaml lacks compared with a new proposal: undeclared sources, and settings that
- * snippets need.
+ * Describes what the existing kubewire.yaml lacks compared with a new proposal: undeclared sources, environments to
+ * join, and settings that snippets need.
  */
 export function describeConfigGaps(
   declaredEnvironments: readonly RenderedEnvironment[],
@@ -103,6 +105,10 @@ export function describeConfigGaps(
     .filter((name) => !sources.has(name))
   return [
     ...titledListLines('sources that are in no environment', undeclared),
+    ...describeEnvironmentsToJoin(
+      declaredEnvironments.map(({ environment }) => environment),
+      proposal,
+    ),
     ...declaredEnvironments
       .filter(lacksSnippetSettings)
       .map(
@@ -110,6 +116,29 @@ export function describeConfigGaps(
           `${name} uses snippets, and needs controller: {config: ${JSON.stringify(allowSnippetsConfigMapData)}}`,
       ),
   ]
+}
+
+/** Names the declared environments whose sources the proposal has in one environment. */
+export function describeEnvironmentsToJoin(
+  declared: readonly Environment[],
+  proposal: RepositoryConfig,
+): readonly string[] {
+  const absolute = (source: Environment['sources'][number]): string => resolve(proposal.directory, pathOfSource(source))
+  const lines = environmentsOf(proposal).flatMap(({ sources }) => {
+    const readersOfEach = sources
+      .filter((source) => source.chart === undefined && source.kustomization === undefined)
+      .map((source) =>
+        declared.filter((one) =>
+          one.sources.some((own) => own.chart === undefined && isInside(absolute(source), absolute(own))),
+        ),
+      )
+      .filter(({ length }) => length > 0)
+    const readers = [...new Set(readersOfEach.flat())]
+    if (readers.length === 0 || readers.some((one) => readersOfEach.every((ofSource) => ofSource.includes(one))))
+      return []
+    return `join the environments ${readers.map(({ name }) => name).join(', ')}, since they refer to each other's objects`
+  })
+  return [...new Set(lines)]
 }
 
 /**

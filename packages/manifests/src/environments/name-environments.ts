@@ -1,28 +1,30 @@
-// Names the environments that propose-environments.ts proposes for kubewire.yaml. Each is built around one source: a
-// chart, a kustomization, a directory or a file. For example, `overlays/dev` and `overlays/prod` become `dev` and
-// `prod`.
+// Names the environments that propose-environments.ts proposes for kubewire.yaml. For example, `overlays/dev` and
+// `overlays/prod` become `dev` and `prod`.
 
-import { join } from 'node:path'
 import { compareText } from '@kubewire/kube-model'
 import { pathOfSource } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 
-/**
- * Turns sources into environments, each named by the shortest unique suffix of its path. A directory of manifests that
- * contains a chart's values.yaml joins that chart's environment. If no suffix is unique, a number is appended.
- */
-export function buildNamedEnvironments(allSources: readonly EnvironmentSource[]): ProjectSettings['environments'] {
-  const companionDirectories = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
-    allSources.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
-  const allCompanions = allSources.flatMap(companionDirectories)
-  const sources = allSources.filter((one) => !allCompanions.includes(one))
-  const nameParts = sources.map(namePartsOf)
-  const entries = sources.map((source, index) => {
+type Sources = readonly EnvironmentSource[]
+
+/** Names each group of sources by the shortest unique suffix of its path. If no suffix is unique, a number is appended. */
+export function buildNamedEnvironments(groups: readonly Sources[]): ProjectSettings['environments'] {
+  const nameParts = groups.map((sources) => namePartsOfGroup(sources, groups))
+  const entries = groups.map((sources, index) => {
     const parts = nameParts[index] ?? []
     const name = shortestUniqueSuffix(parts, nameParts) ?? `${suffixOf(parts, 1)}-${index + 1}`
-    return [name, { sources: [source, ...companionDirectories(source)] }] as const
+    return [name, { sources }] as const
   })
   return Object.fromEntries(entries.sort(([a], [b]) => compareText(a, b)))
+}
+
+/** The path of a chart's group is that of the chart. Otherwise it is what the sources of no other group have in common. */
+function namePartsOfGroup(sources: Sources, groups: readonly Sources[]): readonly string[] {
+  const own = sources.filter((source) => groups.every((other) => other === sources || !other.includes(source)))
+  const named = sources[0]?.chart === undefined ? own : sources.slice(0, 1)
+  const [first = [], ...others] = (named.length > 0 ? named : sources).map(namePartsOf)
+  const end = first.findIndex((part, index) => others.some((parts) => parts[index] !== part))
+  return end < 0 ? first : first.slice(0, end)
 }
 
 /** Splits a source's path into words for its name: `charts/web/values-prod.yaml` gives `charts`, `web` and `prod`. */

@@ -1,10 +1,11 @@
 // Guesses the environments of a repository for `kubewire init`. An environment is a named set of sources (charts,
 // kustomizations and manifests) that are rendered together. Heuristics are acceptable here, because the user reviews
 // the proposed kubewire.yaml.
+
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isFailingProblem } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
+import { compareText, groupBy } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import type { Release } from '../gitops/release.ts'
 import { fluxOrArgoPattern, parseReleases } from '../gitops/releases.ts'
@@ -19,9 +20,11 @@ import {
 import { isChart, readFileText } from '../read-file.ts'
 import { type ManifestTree, resolveReleaseSource } from '../repository/repository.ts'
 import { scanDirectory } from '../repository/scan-directory.ts'
-import type { Environment, RepositoryConfig } from './config.ts'
+import { type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { createFileIndex } from './environment-files.ts'
+import { findArtifactDirectories } from './flux-artifacts.ts'
+import { joinSiblings } from './join-siblings.ts'
 import { loadEnvironment, requireRenderedEnvironment } from './load-environment.ts'
 import { buildNamedEnvironments } from './name-environments.ts'
 
@@ -40,6 +43,8 @@ interface SourceCandidate {
    * this one is part of that source and is not proposed. A candidate with an empty list is always proposed.
    */
   readonly definingFiles: readonly string[]
+  /** True for manifests without Flux or Argo CD objects, which may be joined with their siblings. */
+  readonly isPlain?: boolean
 }
 
 const networkingOrWorkloadKind = /^(?:Service|Ingress|\w+Route|Gateway|NetworkPolicy|Deployment|StatefulSet)$/
@@ -53,7 +58,7 @@ function kindsIn({ text, name }: ManifestFile): readonly string[] {
 }
 
 /**
- * Proposes one environment for each Flux cluster, kustomize overlay and directory of manifests, and for each chart with
+ * Proposes one environment for each Flux cluster, kustomize overlay and group of plain manifests, and for each chart with
  * its defaults or with one of its values files.
  */
 export function proposeEnvironments(
@@ -89,7 +94,73 @@ export function proposeEnvironments(
     (file) => !manifests.includes(file) && !selection.hasRead(file.name) && /\.ya?ml$/.test(file.name),
   )
   addChartSources(selection, tree, possibleValuesFiles, (source) => isDeployable(environmentOf(source), render))
-  return buildNamedEnvironments(selection.chosen.map(({ source }) => source))
+  // What an ArtifactGenerator deploys belongs to its Flux cluster, although rendering does not follow it.
+  const artifactDirectories = selection.chosen
+    .flatMap(({ source }) => tryRendering(environmentOf(source), render) ?? [])
+    .flatMap((input) => findArtifactDirectories(input, root))
+  const isArtifact = (path: string): boolean => artifactDirectories.some((one) => isInside(resolve(path), one))
+  const chosen = selection.chosen.map((one) =>
+    isArtifact(join(directory, pathOfSource(one.source))) ? { ...one, isPlain: false } : one,
+  )
+  const unreadManifests = manifests.filter(({ name }) => !selection.hasRead(name) && !isArtifact(name))
+  const groups = groupSources(
+    chosen,
+    findSupportingSources(tree, unreadManifests, chosen),
+    (source) => tryRendering(environmentOf(source), render)?.objects ?? [],
+  )
+  return buildNamedEnvironments(groups)
+}
+
+/** Returns the sources of each environment. A supporting source is proposed only with another. */
+function groupSources(
+  chosen: readonly SourceCandidate[],
+  supporting: readonly EnvironmentSource[],
+  objectsOf: (source: EnvironmentSource) => Input['objects'],
+): readonly (readonly EnvironmentSource[])[] {
+  const sources = chosen.map(({ source }) => source)
+  // A directory of manifests that contains a chart's values.yaml is deployed with that chart.
+  const companionsOf = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
+    sources.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
+  const companions = sources.flatMap(companionsOf)
+  const independent = chosen.filter(({ source }) => !companions.includes(source))
+  const plain = independent.filter(({ isPlain }) => isPlain).map(({ source }) => source)
+  const joinable = plain.length === 0 ? [] : [...plain, ...supporting]
+  const joined = joinSiblings(joinable.map((source) => ({ source, objects: objectsOf(source) })))
+    .map((group) => group.map(({ source }) => source).sort((a, b) => compareText(pathOfSource(a), pathOfSource(b))))
+    .filter((group) => group.some((source) => plain.includes(source)))
+  return [
+    ...independent.filter(({ isPlain }) => !isPlain).map(({ source }) => [source, ...companionsOf(source)]),
+    ...joined,
+  ]
+}
+
+/** Returns sources for the plain manifests that make no environment by themselves, such as Namespaces and grants. */
+function findSupportingSources(
+  tree: ManifestTree,
+  unreadManifests: readonly ManifestFile[],
+  chosen: readonly SourceCandidate[],
+): readonly EnvironmentSource[] {
+  const chosenPaths = chosen.map(({ source }) => resolve(tree.directory, pathOfSource(source)))
+  const plainPaths = chosenPaths.filter((_, index) => chosen[index]?.isPlain)
+  const otherPaths = [
+    ...tree.kustomizations,
+    ...tree.charts,
+    ...chosenPaths.filter((path) => !plainPaths.includes(path)),
+  ]
+  // A source that does not render has read nothing, but its files are not free either.
+  const files = unreadManifests.filter(
+    ({ name, text }) =>
+      !fluxOrArgoPattern.test(text) &&
+      ![...plainPaths, ...otherPaths].some((path) => isInside(resolve(name), resolve(path))),
+  )
+  const innerPaths = [...plainPaths, ...otherPaths, ...files.map(({ name }) => dirname(name))].map((path) =>
+    resolve(path),
+  )
+  return [...groupBy(files, ({ name }) => dirname(name))].flatMap(([path, ownFiles]): readonly EnvironmentSource[] =>
+    innerPaths.some((inner) => inner !== resolve(path) && isInside(inner, resolve(path)))
+      ? ownFiles.map(({ name }) => ({ file: relative(tree.directory, name) }))
+      : [{ directory: relative(tree.directory, path) }],
+  )
 }
 
 /**
@@ -197,12 +268,24 @@ function findTopLevelCandidates(
       (file) => kindsIn(file).some((kind) => networkingOrWorkloadKind.test(kind)) || fluxOrArgoPattern.test(file.text),
     )
   const byDirectory = groupBy(standaloneManifests, ({ name }) => dirname(name))
+  const arePlainBelow = (path: string): boolean =>
+    !manifests.some(({ name, text }) => isInside(name, path) && fluxOrArgoPattern.test(text))
   const manifestCandidates = [...byDirectory].flatMap(([path, files]): readonly SourceCandidate[] =>
     // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
     // below it.
     [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
-      ? files.map(({ name }) => ({ definingFiles: [name], source: { file: relativePath(name) } }))
-      : [{ definingFiles: files.map(({ name }) => name), source: { directory: relativePath(path) } }],
+      ? files.map(({ name }) => ({
+          definingFiles: [name],
+          source: { file: relativePath(name) },
+          isPlain: arePlainBelow(name),
+        }))
+      : [
+          {
+            definingFiles: files.map(({ name }) => name),
+            source: { directory: relativePath(path) },
+            isPlain: arePlainBelow(path),
+          },
+        ],
   )
   return [...overlays, ...manifestCandidates]
 }
@@ -219,17 +302,18 @@ function bootstrappedPath(root: string, release: Release, manifest: string): str
   return readsSubdirectories || dirname(resolve(manifest)) === path ? path : undefined
 }
 
-/**
- * Returns the paths that rendering reads, or none if it fails. A failing source is still proposed, and `init` reports
- * its error.
- */
-function pathsReadBy(environment: Environment, render: (environment: Environment) => Input): ReadonlySet<string> {
+/** Returns undefined if rendering fails. A failing source is still proposed, and `init` reports its error. */
+function tryRendering(environment: Environment, render: (environment: Environment) => Input): Input | undefined {
   try {
-    return new Set(render(environment).readPaths?.map((path) => resolve(environment.config.root, path)))
+    return render(environment)
   } catch (error) {
-    if (error instanceof InputError) return new Set()
+    if (error instanceof InputError) return undefined
     throw error
   }
+}
+
+function pathsReadBy(environment: Environment, render: (environment: Environment) => Input): ReadonlySet<string> {
+  return new Set(tryRendering(environment, render)?.readPaths?.map((path) => resolve(environment.config.root, path)))
 }
 
 /** Reports whether an environment renders objects that the API server would accept. */
