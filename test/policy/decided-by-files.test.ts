@@ -222,6 +222,7 @@ describe('a Local policy and a DaemonSet with required affinity', () => {
     expect(await reaches(pod, [one, two], clientOn('one'))).toBe(true)
     expect(await reaches(pod, [one, two], clientOn('two'))).toBe(undecided)
     expect(await reaches(pod, [one, two])).toBe(undecided)
+    expect(await reaches(pod, [one, two], workload('shop/web', { pod }))).toBe(true)
   })
 })
 

@@ -1,6 +1,6 @@
 // What the input says about the addresses of Pods, and the nodes on which they run.
 
-import { type Cidr, type ClusterSnapshot, ipOf, keyOf, type Labels, parseCidr } from '@kubewire/kube-model'
+import { type Cidr, type ClusterSnapshot, ipOf, keyOf, type Labels, type Node, parseCidr } from '@kubewire/kube-model'
 import { usualPodCidrs } from '@kubewire/kube-model/internal'
 import type { KnownPod } from '../input/known-pods.ts'
 import { valuesAt } from '../input/values-at.ts'
@@ -45,17 +45,20 @@ interface Scheduling {
 
 const requiredAffinityPath = 'affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution'
 
-/**
- * Reports whether the scheduler decides where a Pod runs. A DaemonSet's Pod is certain if its node satisfies the node
- * selector and the required affinity. Of a node that is not in the input, only the operating system is assumed.
- */
+/** Reports whether the scheduler decides where a Pod runs. A DaemonSet's Pod is certain on each node that it admits. */
 export function isPlacementInvented({ nodes }: ClusterSnapshot, pod: KnownPod): boolean {
-  const { nodeName, nodeSelector = {} }: Scheduling = pod.spec
-  if (nodeName !== undefined) return false
-  if (pod.ref.kind !== 'DaemonSet') return true
-  const node = nodes.get(pod.nodeName ?? '')
+  if (pod.spec.nodeName !== undefined) return false
+  return pod.ref.kind !== 'DaemonSet' || !admitsNode(pod, nodes.get(pod.nodeName ?? ''))
+}
+
+/**
+ * Reports whether a node satisfies a Pod's node selector and required affinity. Of a node that is not in the input, only
+ * the operating system is assumed.
+ */
+export function admitsNode(pod: KnownPod, node: Node | undefined): boolean {
+  const { nodeSelector = {} }: Scheduling = pod.spec
   const labels: Labels = { 'kubernetes.io/os': 'linux', ...node?.metadata?.labels }
-  if (Object.entries(nodeSelector).some(([key, value]) => labels[key] !== value)) return true
+  if (Object.entries(nodeSelector).some(([key, value]) => labels[key] !== value)) return false
   const satisfies = (requirement: unknown, values: Labels): boolean => {
     const [key] = valuesAt(requirement, 'key').map(String)
     return key !== undefined && (node !== undefined || key in values) && satisfiesRequirement(values[key], requirement)
@@ -69,8 +72,8 @@ export function isPlacementInvented({ nodes }: ClusterSnapshot, pod: KnownPod): 
     // An empty term matches no node.
     return results.length > 0 && results.every(Boolean)
   }
-  return valuesAt(pod.spec, requiredAffinityPath).some(
-    (required) => !valuesAt(required, 'nodeSelectorTerms').some(matchesTerm),
+  return valuesAt(pod.spec, requiredAffinityPath).every((required) =>
+    valuesAt(required, 'nodeSelectorTerms').some(matchesTerm),
   )
 }
 

@@ -19,7 +19,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { missingSetting } from '../../cluster/doubt-reason.ts'
-import { isPlacementInvented } from '../../cluster/networks.ts'
+import { admitsNode, isPlacementInvented } from '../../cluster/networks.ts'
 import { hasInventedPlacement, unknownPlacement } from '../../cluster/packet-doubts.ts'
 import { localAddresses, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { parseNodeAddress } from '../../layers/packet-on-node.ts'
@@ -209,7 +209,7 @@ function localPolicyHop(
   })
 }
 
-/** Reports whether a DaemonSet behind the Service runs on `node` or, if the client may run anywhere, on every node. */
+/** Reports whether a DaemonSet behind the Service runs on every node on which the client may run. */
 function hasDaemonSetEndpoint(
   snapshot: ExplainContext['snapshot'],
   { from }: ServiceCall,
@@ -221,8 +221,12 @@ function hasDaemonSetEndpoint(
     peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet' ? peer.pod : [],
   )
   return [...groupBy(pods, ({ ref }) => ref.name).values()].some((ofDaemonSet) => {
-    const onNode = isNodeCertain ? ofDaemonSet.filter(({ nodeName }) => nodeName === node) : []
-    return (onNode.length > 0 ? onNode : ofDaemonSet).every((pod) => !isPlacementInvented(snapshot, pod))
+    const besideClient = ofDaemonSet.filter(({ nodeName }) =>
+      isNodeCertain
+        ? nodeName === node
+        : from.kind !== 'pod' || admitsNode(from.pod, snapshot.nodes.get(nodeName ?? '')),
+    )
+    return (besideClient.length > 0 ? besideClient : ofDaemonSet).every((pod) => !isPlacementInvented(snapshot, pod))
   })
 }
 
