@@ -45,6 +45,7 @@ const byItsRules = ['served', 'login', '308', '401', '403', '404', '503']
 
 const before060 = ['a60a79a9', '5ae877ea', 'b5726832', 'e573e0ea', '9fbab0ca']
 const through060 = [...before060, '96e21053']
+const through070 = [...through060, '3905d44f']
 
 const ingressIsUndecided: readonly Direction[] = [
   { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['passes'], right: ['throws'] },
@@ -364,6 +365,28 @@ export const correctedKinds: readonly CorrectedKind[] = [
     withoutTrigger: triggers.withoutHalfExposedControllers,
     directions: [{ subjects: ['loadCluster'], asked: 'toReach http', wrong: ['passes'], right: ['throws'] }],
     reason: 'The load balancer rejects the connection, or nginx gets it on a port for another protocol.',
+  },
+  {
+    name: 'load balancers',
+    wrongIn: through070,
+    withoutTrigger: triggers.withoutFurtherLoadBalancers,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['fails', 'throws'], right: ['passes', 'throws'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes', 'throws'], right: ['fails', 'throws'] },
+    ],
+    reason: 'Each load balancer of a controller leads to its Pods, but only the first was followed.',
+  },
+  {
+    name: 'a `Local` policy',
+    wrongIn: through070,
+    withoutTrigger: triggers.withoutDaemonSetConstraints,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['throws', 'passes'], right: ['passes', 'throws'] },
+      { subjects: ['loadCluster'], asked: 'toDeliver', wrong: ['throws'], right: ['passes', 'fails'] },
+      { subjects: ['loadCluster'], asked: 'toDeliver', wrong: ['passes', 'fails'], right: ['throws'] },
+    ],
+    reason:
+      'A DaemonSet has a Pod on each node that satisfies its node selector and required affinity, and on no other.',
   },
 ]
 

@@ -269,3 +269,16 @@ export function withoutCopyingCanaries(object: Fields, all: readonly Fields[]): 
   const hasCopy = pathsOf(object).some((path) => mainPaths.some((main) => isDeepStrictEqual(main, path)))
   return hasCopy ? withoutCanaries(object) : object
 }
+
+/** Keeps only the first of the load balancers that select the same Pods. */
+export function withoutFurtherLoadBalancers(object: Fields, all: readonly Fields[]): Fields | undefined {
+  const isLoadBalancer = (one: Fields): boolean => textAt(one, 'spec.type') === 'LoadBalancer'
+  const targetOf = (one: Fields): unknown => [namespaceOf(one), fieldsAt(one, 'spec.selector')]
+  const first = all.find((one) => isLoadBalancer(one) && isDeepStrictEqual(targetOf(one), targetOf(object)))
+  return !isLoadBalancer(object) || isDeepStrictEqual(first, object) ? object : undefined
+}
+
+export function withoutDaemonSetConstraints(object: Fields): Fields {
+  const isConstraint = (key: string): boolean => key === 'affinity' || key === 'nodeSelector'
+  return object['kind'] === 'DaemonSet' ? withoutEntries(object, 'spec.template.spec', isConstraint) : object
+}
