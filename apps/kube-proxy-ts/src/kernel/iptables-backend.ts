@@ -57,12 +57,12 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
     started.catch(() => {})
     return started
   }
-  let hasLoggedKeptChains = false
-  const logKeptChains = (error: unknown): void => {
-    const fields = { family: `IPv${options.family}`, err: messageOf(error) }
-    if (!hasLoggedKeptChains) options.log.info('Keeping flushed chains until the nat table can be read', fields)
-    hasLoggedKeptChains = true
-  }
+  // The failure is expected and harmless, and the reader has reported the unreadable table.
+  const logKeptChains = (error: unknown): void =>
+    options.log.debug('Keeping flushed chains until the nat table can be read', {
+      family: `IPv${options.family}`,
+      err: messageOf(error),
+    })
   const install = async (ruleset: Ruleset, isFullSync: boolean, isRoutine: boolean): Promise<WrittenRuleCounts> => {
     const { epoch, toRuleset } = await (prefetchedRules ?? loadInstalledRules(isFullSync))
     prefetchedRules = undefined
