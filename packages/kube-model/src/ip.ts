@@ -52,7 +52,8 @@ export function parseIpSloppy(text: string): Ip | undefined {
   if (!text.includes(':')) return parseIp4(text.replaceAll(/(^|\.)0+(?=[0-9])/g, '$1'))
   const strict = parseIp6(text)
   if (strict) return strict
-  return Address6.isValid(text) ? mappedIp4(new Address6(text)) : undefined
+  const address = tryAddress6(text)
+  return address && mappedIp4(address)
 }
 
 /** Parses a CIDR, or returns `undefined` if it is invalid. Host bits may be set, and are cleared in `text`. */
@@ -82,7 +83,8 @@ export function cidrOf(address: Ip, bits: number): Cidr {
   const hostBits = BigInt(familyBits(address.family) - bits)
   const first = (address.value >> hostBits) << hostBits
   const last = first | ((1n << hostBits) - 1n)
-  return { family: address.family, text: `${ipOf(address.family, first).text}/${bits}`, bits, address, first, last }
+  const network = first === address.value ? address : ipOf(address.family, first)
+  return { family: address.family, text: `${network.text}/${bits}`, bits, address, first, last }
 }
 
 /** Builds an address from its integer value. */
@@ -145,13 +147,22 @@ function parseIp4(text: string): Ip | undefined {
 }
 
 function parseIp6(text: string): Ip | undefined {
-  if (!Address6.isValid(text)) return undefined
-  const address = new Address6(text)
+  const address = tryAddress6(text)
+  if (address === undefined) return undefined
   const value = address.bigInt()
   // Reject IPv4-mapped addresses (::ffff:0:0/96). Programs disagree on whether they are IPv4 or IPv6, and the API
   // server has rejected them in new objects since Kubernetes 1.36.
   if (value >> 32n === 0xffffn) return undefined
   return { family: 6, text: address.correctForm(), value }
+}
+
+/** Calling `Address6.isValid` first would parse every address twice. */
+function tryAddress6(text: string): Address6 | undefined {
+  try {
+    return new Address6(text)
+  } catch {
+    return undefined
+  }
 }
 
 /** Returns the IPv4 address in an IPv4-mapped address such as `::ffff:1.2.3.4`, or `undefined` for any other. */

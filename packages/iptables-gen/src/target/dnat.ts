@@ -23,7 +23,8 @@ export const dnatTarget: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>
     if (rest.length > 0) return undefined
     const value = option?.values[0] ?? ''
     // Try the whole value as an address first, because the end of a bare IPv6 address can look like a port.
-    const bareAddress = parseIp(value)
+    // Rejecting an IPv6 address is slow, so skip the usual form with brackets.
+    const bareAddress = value.startsWith('[') ? undefined : parseIp(value)
     if (bareAddress !== undefined) return { kind: 'dnat', address: bareAddress.text }
     // Otherwise, expect `IPv4:PORT` or `[IPv6]:PORT`.
     const [, host = '', port] = /^\[?([0-9a-fA-F.:]+?)\]?(?::([0-9]{1,5}))?$/.exec(value) ?? []
