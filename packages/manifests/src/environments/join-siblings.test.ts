@@ -12,7 +12,7 @@ function propose(objectsByPath) {
   for (const [path, objects] of Object.entries(objectsByPath)) {
     const file = join(root, path.endsWith('.yaml') ? path : `${path}/all.yaml`)
     mkdirSync(dirname(file), { recursive: true })
-    writeFileSync(file, objects.map((one) => `---\n${JSON.stringify(one)}\n`).join(''))
+    writeFileSync(file, objects.map((one) => `---\n${typeof one === 'string' ? one : JSON.stringify(one)}\n`).join(''))
   }
   const entries = Object.entries(proposeEnvironments(root))
   return Object.fromEntries(entries.map(([name, { sources }]) => [name, sources.map(pathOfSource).join(' ')]))
@@ -77,6 +77,11 @@ it.each([
   ['unrelated applications', app('web'), app('api')],
   ['a selector in another namespace', [service('web')], [workload('web', {}, 'blog')]],
   ['two definitions of a workload', app('web'), app('web', { image: 'web:2' })],
+  [
+    'a directory with an unreadable file',
+    [service('web')],
+    [workload('web'), 'apiVersion: v1\nkind: Service\nspec: ['],
+  ],
   ['equal copies', app('web'), app('web')],
 ])('keeps apart %s', (_, first, second) => {
   expect(propose({ 'k8s/a': first, 'k8s/b': second })).toEqual({ a: 'k8s/a', b: 'k8s/b' })

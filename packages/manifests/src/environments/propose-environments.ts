@@ -4,7 +4,7 @@
 
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
-import { isFailingProblem } from '@kubewire/analysis/internal'
+import { isFailingProblem, isUnreadableInput } from '@kubewire/analysis/internal'
 import { compareText, groupBy } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import type { Release } from '../gitops/release.ts'
@@ -103,11 +103,12 @@ export function proposeEnvironments(
     isArtifact(join(directory, pathOfSource(one.source))) ? { ...one, isPlain: false } : one,
   )
   const unreadManifests = manifests.filter(({ name }) => !selection.hasRead(name) && !isArtifact(name))
-  const groups = groupSources(
-    chosen,
-    findSupportingSources(tree, unreadManifests, chosen),
-    (source) => tryRendering(environmentOf(source), render)?.objects ?? [],
-  )
+  // A source with an unreadable file refers to nothing, because it would leave its whole group without tests.
+  const objectsOf = (source: EnvironmentSource): Input['objects'] => {
+    const input = tryRendering(environmentOf(source), render)
+    return input === undefined || input.problems.some(isUnreadableInput) ? [] : input.objects
+  }
+  const groups = groupSources(chosen, findSupportingSources(tree, unreadManifests, chosen), objectsOf)
   return buildNamedEnvironments(groups)
 }
 
