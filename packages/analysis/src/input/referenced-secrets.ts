@@ -2,6 +2,7 @@
 // Secrets. Repositories rarely contain those, so `explain` and `diff` assume that they exist.
 
 import { type ConfigMap, type Ingress, type KubeObject, type Secret, snapshotOf } from '@kubewire/kube-model'
+import { type BackendTlsPolicy, type Gateway, type GatewayReference, gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Input } from './input.ts'
 
@@ -17,8 +18,8 @@ const secretAnnotation = /\/(?:auth|auth-tls|proxy-ssl)-secret$/
 const validReference = /^(?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*)$/
 
 /**
- * Returns the distinct Secrets that are referenced by an Ingress or ConfigMap in `objects`, but are not in `objects`
- * themselves. Invalid names are skipped.
+ * Returns the distinct Secrets that are referenced by an Ingress or ConfigMap in `objects`, or as a CA by Gateway API,
+ * but are not in `objects` themselves. Invalid names are skipped.
  */
 export function missingSecrets(objects: readonly KubeObject[]): readonly SecretName[] {
   const missing = new Map<string, SecretName>()
@@ -39,12 +40,24 @@ function referencesOf(object: KubeObject): readonly (string | undefined)[] {
   // Gateways and routes, with the meaning of the Ingress annotation.
   if (object.kind === 'ConfigMap')
     return ['ssl-dh-param', 'auth-secret'].map((key) => (object as ConfigMap).data?.[key])
-  if (object.kind !== 'Ingress') return []
+  if (object.kind !== 'Ingress')
+    return caReferencesOf(object)
+      .filter(({ kind }) => kind === 'Secret')
+      .map(({ namespace, name }) => (namespace === undefined ? name : `${namespace}/${name}`))
   const { metadata, spec } = object as Ingress
   return [
     ...(spec?.tls ?? []).map(({ secretName }) => secretName),
     ...Object.entries(metadata?.annotations ?? {}).flatMap(([key, value]) => (secretAnnotation.test(key) ? value : [])),
   ]
+}
+
+/** Returns the `caCertificateRefs` of a Gateway or BackendTLSPolicy. */
+export function caReferencesOf(object: KubeObject): readonly GatewayReference[] {
+  const kind = gatewayKindOf(object)
+  if (kind === 'BackendTLSPolicy') return (object as BackendTlsPolicy).spec?.validation?.caCertificateRefs ?? []
+  if (kind !== 'Gateway') return []
+  const { default: common, perPort = [] } = (object as Gateway).spec?.tls?.frontend ?? {}
+  return [common, ...perPort.map(({ tls }) => tls)].flatMap((tls) => tls?.validation?.caCertificateRefs ?? [])
 }
 
 /** A placeholder CA certificate: an empty ASN.1 sequence. It is accepted because nothing is verified offline. */

@@ -5,17 +5,12 @@
 // input. `undefined` means that it need not be compared.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import type {
-  BackendTlsPolicy,
-  Gateway,
-  GatewayReference,
-  GatewayRoute,
-  GatewaySnapshot,
-} from '@kubewire/kube-model/gateway'
+import type { BackendTlsPolicy, Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { findCaBundle } from '@kubewire/kube-model/internal/gateway'
 import { isAllowlistKey } from '../../input/access.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
+import { caReferencesOf } from '../../input/referenced-secrets.ts'
 import type { ObjectValues } from './object-values.ts'
 import type { RequestCoverage } from './request-coverage.ts'
 import { accessImpactByAnnotation, accessImpactBySetting, unsimulatedValues } from './unsimulated-values.ts'
@@ -64,9 +59,7 @@ function referencedConfigMapValues(
 
 function gatewayValues(input: Input, object: Gateway, coverage: RequestCoverage): ObjectValues {
   const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
-  const { default: common, perPort = [] } = tls?.frontend ?? {}
-  const caRefs = [common, ...perPort.map((one) => one.tls)].flatMap((one) => one?.validation?.caCertificateRefs ?? [])
-  const caBundles = caBundleValues(input, object, caRefs)
+  const caBundles = caBundleValues(input, object)
   const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
   const values = {
     ...referencedConfigMapValues(input, object, infrastructure?.parametersRef, coverage),
@@ -84,7 +77,7 @@ function gatewayValues(input: Input, object: Gateway, coverage: RequestCoverage)
 }
 
 function tlsPolicyValues(input: Input, object: BackendTlsPolicy): ObjectValues {
-  const caBundles = caBundleValues(input, object, object.spec?.validation?.caCertificateRefs ?? [])
+  const caBundles = caBundleValues(input, object)
   const values = {
     spec: object.spec,
     'spec.validation.caCertificateRefs': caBundles.some(Boolean) ? caBundles : undefined,
@@ -92,12 +85,8 @@ function tlsPolicyValues(input: Input, object: BackendTlsPolicy): ObjectValues {
   return { object, values }
 }
 
-function caBundleValues(
-  { snapshot }: Input,
-  owner: KubeObject,
-  references: readonly GatewayReference[],
-): readonly unknown[] {
-  return references.map(
+function caBundleValues({ snapshot }: Input, owner: KubeObject): readonly unknown[] {
+  return caReferencesOf(owner).map(
     ({ kind = 'ConfigMap', name, namespace = owner.metadata?.namespace ?? 'default' }) =>
       findCaBundle(snapshot, { kind, name, namespace })?.data,
   )
