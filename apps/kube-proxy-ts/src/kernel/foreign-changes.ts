@@ -8,6 +8,8 @@ export interface ForeignChangesOptions {
   /** Runs one comparison, and resolves to a description of the difference, or `undefined` if there is none. */
   readonly audit: () => Promise<string | undefined>
   readonly periodMs: number
+  /** The time until the first audit. The default is `periodMs`. */
+  readonly firstDelayMs?: number
   readonly clock: Clock
   readonly signal: AbortSignal
   /** Called with the description when the kernel's rules differ from the installed ones. */
@@ -17,9 +19,9 @@ export interface ForeignChangesOptions {
 
 /** Runs the audit once per period until the signal aborts. */
 export async function watchForeignChanges(options: ForeignChangesOptions): Promise<void> {
-  const { audit, periodMs, clock, signal, onDifference, onProblem } = options
-  for (;;) {
-    await clock.sleep(periodMs, signal)
+  const { audit, periodMs, firstDelayMs = periodMs, clock, signal, onDifference, onProblem } = options
+  for (let delayMs = firstDelayMs; ; delayMs = periodMs) {
+    await clock.sleep(delayMs, signal)
     if (signal.aborted) return
     try {
       const difference = await audit()

@@ -1,3 +1,4 @@
+import { fakeClock } from '@kubewire/daemon-kit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createProxyMetrics } from '../metrics/metrics.ts'
 import { watchKernel } from './watch-kernel.ts'
@@ -38,4 +39,23 @@ it.each([
     await vi.advanceTimersByTimeAsync(5000)
     expect(calls.splice(0)).toEqual(expected)
   }
+})
+
+it('audits the two IP families half a period apart in nftables mode', async () => {
+  const [clock, stop, audited] = [fakeClock(), new AbortController(), []]
+  const configuration = { mode: 'nftables', syncPeriodMs: 30_000 }
+  const families = [4, 6].map((family) => ({
+    kind: 'nftables',
+    family,
+    audit: async () => void audited.push(family),
+    haveAddressesChanged: () => false,
+  }))
+  watchKernel({ options: { configuration, shutdown: stop }, clock }, families, families)
+  const steps = []
+  for (let i = 0; i < 4; i++) {
+    await clock.advance(15_000)
+    steps.push(audited.splice(0))
+  }
+  stop.abort()
+  expect(steps).toEqual([[6], [4], [6], [4]])
 })

@@ -79,8 +79,11 @@ function pollOptions({ options: { configuration, log, shutdown }, clock }: Proxy
 function watchRules(context: ProxyContext, { family, proxier, audit, requestSync }: RunningFamily): void {
   if (audit === undefined) return
   const ip_family = familyName(family)
+  const { mode, syncPeriodMs } = context.options.configuration
   void watchForeignChanges({
     ...pollOptions(context),
+    // The families take turns with nft, so a sync would wait for both listings if their audits began together.
+    firstDelayMs: mode === 'nftables' && family === 6 ? syncPeriodMs / 2 : syncPeriodMs,
     audit,
     onDifference: (difference) => {
       context.metrics.foreignChanges.inc({ ip_family, found_by: 'audit' })
