@@ -96,3 +96,31 @@ jobs:
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/originals.mjs
       # Fails if one of the last two releases gives another result, and corrected-results.ts does not say why.
       - run: sudo env "PATH=$PATH" npm run against -- --seed "${GITHUB_RUN_NUMBER}000" --seeds 500 --all-cases
+
+  proxy-delay:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with: { node-version: 24 }
+      - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
+      - run: sudo env "PATH=$PATH" node tools/setup/system-packages.mjs iptables nftables iproute2 conntrack nfacct
+      # Fails if kube-proxy-ts never applies an endpoint change at 5,000 dual-stack Services.
+      - run: sudo env "PATH=$PATH" npm run bench:proxy -- delay --observe 40
+
+  controllers:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: node:24-bookworm
+      options: --privileged # network namespaces
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with: { go-version-file: test/originals/controllers/go.mod, cache-dependency-path: test/originals/**/go.sum }
+      - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/system-packages.mjs
+      - run: node tools/setup/originals.mjs
+      # Fails if cert-manager gets no certificate, a challenge changes another response, or a Rollout is stuck.
+      - run: npm run controllers
