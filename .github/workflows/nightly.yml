@@ -12,7 +12,7 @@ permissions:
 jobs:
   properties:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 170
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
@@ -20,6 +20,8 @@ jobs:
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
       # Each row of a table is a property, and the longest file has about 140.
       - run: node tools/properties.mjs --seconds 45
+      # Fails if the workflow of `init --ci` passes an edit that breaks or opens a connection.
+      - run: node tools/properties.mjs --seconds 1200 test/policy/workflow-mutations
 
   upstream:
     runs-on: ubuntu-24.04
