@@ -388,6 +388,13 @@ export const correctedKinds: readonly CorrectedKind[] = [
     reason:
       'A DaemonSet has a Pod on each node that satisfies its node selector and required affinity, and on no other.',
   },
+  {
+    name: 'a TargetGroupBinding or an ALB action',
+    wrongIn: through070,
+    withoutTrigger: triggers.withoutAwsRoutes,
+    directions: [{ subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes'], right: ['throws'] }],
+    reason: "The AWS Load Balancer Controller registers the Service's Pods with a load balancer.",
+  },
 ]
 
 /**

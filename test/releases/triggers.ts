@@ -282,3 +282,8 @@ export function withoutDaemonSetConstraints(object: Fields): Fields {
   const isConstraint = (key: string): boolean => key === 'affinity' || key === 'nodeSelector'
   return object['kind'] === 'DaemonSet' ? withoutEntries(object, 'spec.template.spec', isConstraint) : object
 }
+
+export function withoutAwsRoutes(object: Fields): Fields | undefined {
+  const hasAction = Object.keys(fieldsAt(object, 'metadata.annotations')).some((key) => key.includes('/actions.'))
+  return hasAction || object['kind'] === 'TargetGroupBinding' ? undefined : object
+}
