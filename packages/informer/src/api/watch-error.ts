@@ -69,9 +69,12 @@ export function withRetryDelay(error: WatchError, retryInMs: number): WatchError
 }
 
 /** Makes an error permanent if the caller has aborted the call. A signal that timed out leaves it as it is. */
-export function afterAbort(error: WatchError, { aborted, reason }: AbortSignal): WatchError {
-  const isTimeout = typeof reason === 'object' && reason?.name === 'TimeoutError'
-  return aborted && !isTimeout && error.isRetryable ? permanentError(partsOf(error)) : error
+export function afterAbort(error: WatchError, signal: AbortSignal): WatchError {
+  return signal.aborted && !hasTimedOut(signal) && error.isRetryable ? permanentError(partsOf(error)) : error
+}
+
+export function hasTimedOut({ reason }: AbortSignal): boolean {
+  return typeof reason === 'object' && reason?.name === 'TimeoutError'
 }
 
 function partsOf({ code, step, message, status, cause }: WatchError): WatchErrorParts {

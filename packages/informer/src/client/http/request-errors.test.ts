@@ -55,6 +55,14 @@ it.each(['/silent', '/stalled-body', '/throttled'])(
   },
 )
 
+it.each([
+  [{ timeoutMs: 1 }, 'GET /silent: the request timed out'],
+  [{ signal: AbortSignal.abort() }, 'GET /silent: the request was aborted'],
+])('with %j, says "%s"', async (option, message) => {
+  const error = await errorOf((await connect()).request({ method: 'GET', path: '/silent', ...option }))
+  expect(error.message).toBe(message)
+})
+
 it('says that the object of a lost POST may exist', async () => {
   const cluster = await connect()
   const lost = (method) => errorOf(cluster.request({ method, path: '/reset', body: {} }))

@@ -1,6 +1,13 @@
 // Creates the errors for requests that got no complete response, and decides whether they can be repeated.
 
-import { afterAbort, permanentError, WatchError, type WatchErrorParts, type WatchStep } from '../../api/watch-error.ts'
+import {
+  afterAbort,
+  hasTimedOut,
+  permanentError,
+  WatchError,
+  type WatchErrorParts,
+  type WatchStep,
+} from '../../api/watch-error.ts'
 import { errorCode } from '../transport/connection.ts'
 
 interface FailedRequest {
@@ -30,10 +37,16 @@ export function requestLabel({ method, pathAndQuery }: FailedRequest): string {
 
 function wrap(thrown: unknown, request: FailedRequest): WatchError {
   const code = errorCode(thrown)
-  const message = `${requestLabel(request)}: ${thrown instanceof Error ? thrown.message : String(thrown)}`
+  const message = `${requestLabel(request)}: ${describe(thrown, request.signal)}`
   const parts: WatchErrorParts = { code: 'INF_CONNECT', step: request.step, message, cause: thrown }
   if (tlsCodes.test(code)) return new WatchError({ ...parts, code: 'INF_TLS' })
   if (invalidInputCodes.test(code)) return permanentError(parts)
   const mayHaveCreated = request.method === 'POST' && !unsentCodes.test(code)
   return new WatchError(mayHaveCreated ? { ...parts, message: `${message}; the object may exist` } : parts)
+}
+
+function describe(thrown: unknown, signal: AbortSignal): string {
+  if (signal.aborted && errorCode(thrown) === 'ABORT_ERR')
+    return hasTimedOut(signal) ? 'the request timed out' : 'the request was aborted'
+  return thrown instanceof Error ? thrown.message : String(thrown)
 }
