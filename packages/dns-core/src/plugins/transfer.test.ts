@@ -40,7 +40,9 @@ describe('an incremental transfer', () => {
     const { server, lines } = setUp()
     await queryServer(server, `${zone} IXFR`, { transport: 'tcp', ixfrSerial })
     expect(lines).toEqual([
-      expect.stringContaining(form === 'noop' ? 'Outgoing noop, incremental transfer' : 'Outgoing transfer of'),
+      expect.stringContaining(
+        `plugin/transfer: Outgoing ${form === 'noop' ? 'noop, incremental transfer' : 'transfer of'}`,
+      ),
     ])
   })
 })

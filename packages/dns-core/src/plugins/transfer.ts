@@ -144,7 +144,7 @@ function sendZone(plugin: Plugin, records: readonly DnsRecord[], query: Query, p
   if (mayOmitZone && isUpToDate) {
     ports.log(
       'info',
-      `Outgoing noop, incremental transfer for up to date zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
+      `plugin/transfer: Outgoing noop, incremental transfer for up to date zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
     )
     return replied({ ...emptyReply, answer: [soa] })
   }
@@ -152,7 +152,7 @@ function sendZone(plugin: Plugin, records: readonly DnsRecord[], query: Query, p
   const all = [...records, soa]
   ports.log(
     'info',
-    `Outgoing transfer of ${all.length} records of zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
+    `plugin/transfer: Outgoing transfer of ${all.length} records of zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
   )
   return { kind: 'stream', replies: splitIntoMessages(all).map((message) => authoritativeReply(message)) }
 }
