@@ -93,7 +93,7 @@ export const forwardProperties: { readonly [name: string]: PropertySpec } = {
     syntax: 'DURATION',
     summary: 'Timeout for one upstream response, default 2s.',
   },
-  tls: { min: 0, max: 3, syntax: '[CERT KEY [CA]]', summary: 'TLS to upstreams with tls://.' },
+  tls: { min: 0, max: 3, syntax: '[CERT KEY [CA]]', summary: 'Certificates for tls:// and https:// upstreams.' },
   tls_servername: {
     ...oneArgument,
     readsExtraArgumentAsProperty: true,

@@ -28,7 +28,8 @@ import { createUpstreamHealth } from './upstream-health.ts'
 
 export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin({
   name: 'forward',
-  summary: 'Forwards queries to upstream resolvers.',
+  summary:
+    'Forwards queries to upstream resolvers. TO is a resolv.conf file, or `[tls://|https://]HOST[:PORT]` without a path.',
   syntax: 'FROM TO...',
   args: { min: 2, max: unlimited },
   properties: forwardProperties,
