@@ -436,7 +436,9 @@ it.skipIf(!hasGit)(
     commit({ 'kubewire.yaml': environments, 'a.yaml': broken, 'b.yaml': broken })
     await run('lint --baseline known.json --update-baseline')
     rmSync('a.yaml')
-    expect(await run('lint')).toMatch(/^3 .*in b: .*not checked: environment a: a\.yaml does not exist/s)
+    expect(await run('lint')).toMatch(
+      /^3 .*in b: .*not checked: environment a: a\.yaml does not exist.*kubewire\.yaml/s,
+    )
     expect(await run('lint -o json')).toMatch(/^3 .*a\.yaml does not exist.*in b: /s)
     await run('lint --baseline known.json --update-baseline')
     expect(await run('lint --baseline known.json', { 'a.yaml': broken })).toMatch(/^0 /)

@@ -200,7 +200,7 @@ function translateEnvironmentSource(source: EnvironmentSource, { directory, root
   const name = pathOfSource(source)
   const path = resolve(directory, name)
   const fromRoot = (declared: string): string => relative(root, resolve(directory, declared))
-  if (!existsSync(path)) throw new InputError(`${name} does not exist`)
+  if (!existsSync(path)) throw new InputError(`${name} does not exist; correct or remove that source in kubewire.yaml`)
   if (chart !== undefined) {
     if (!isChart(path) && !path.endsWith('.tgz')) throw new InputError(`${name} has no Chart.yaml`)
     const pairs = Object.entries(set).map(([key, value]) => `${key}=${escapeCommas(value)}`)
