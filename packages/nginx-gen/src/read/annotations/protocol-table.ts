@@ -221,7 +221,7 @@ export const settingRows: readonly SettingRow[] = [
     directives: ['proxy_pass_header'],
     proxy: byItsFamily,
     grpc: { exception: 'as in ingress-nginx; put `grpc_pass_header Server` in `http-snippet`' },
-    fastcgi: { exception: "the FastCGI module does not hide that header" },
+    fastcgi: { exception: 'the FastCGI module does not hide that header' },
   },
   {
     annotations: [],
