@@ -7,7 +7,7 @@ import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
 import { placeholderPattern } from '../input/repository-files.ts'
 import { endpointSlicesOf } from '../input/slices-of.ts'
-import { type DoubtReason, invalidField, missingObject } from './doubt-reason.ts'
+import { type DoubtReason, invalidField, type MissingObject, missingObject } from './doubt-reason.ts'
 import { printRemedy, type RemedySyntax } from './remedy.ts'
 
 /** Why a simulated answer rests on a guess. Neither an assertion about it nor the negation passes. */
@@ -33,6 +33,15 @@ export interface KnownObjects {
 export function whyUndecided(doubts: readonly Doubt[], syntax: RemedySyntax, isMet = false): string | undefined {
   const doubt = doubts.find(({ allowsExpected }) => !(allowsExpected && isMet))
   return doubt && `${doubt.what}; ${printRemedy(doubt.fix, doubt.reason, syntax)}`
+}
+
+/** Returns the reason and remedy for an object that may exist although the input lacks it. */
+export function notInInput({ isCluster }: Input, object: MissingObject): Required<Pick<Doubt, 'reason' | 'fix'>> {
+  const { kind, namespace } = object
+  const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
+  return isCluster
+    ? { reason: missingObject(object), fix: `run it with permission to list ${kind} objects${scope}` }
+    : { reason: missingObject(object, { name: 'complete' }), fix: `add the files that define the ${kind}` }
 }
 
 const rejectionsOf = memoizeByIdentity((problems: Input['problems']) =>

@@ -4,10 +4,11 @@
 
 import { type ClusterSnapshot, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Corefile } from '../cluster/corefile.ts'
+import { notInInput } from '../cluster/doubt.ts'
 import { missingObject } from '../cluster/doubt-reason.ts'
 import type { RemedySyntax } from '../cluster/remedy.ts'
 import { resolveCluster, type SimulatedCluster } from '../cluster/resolve-cluster.ts'
-import { hasAllOfKind, notInInput } from '../input/completeness.ts'
+import { hasAllOfKind } from '../input/completeness.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type PodIndex, podIndex } from '../input/pod-index.ts'

@@ -1,8 +1,6 @@
 // Determines whether an input (the objects read from manifest files or a live cluster) has every object of a kind. If
 // it does not, a missing object may still exist: files may describe only part of a cluster, and RBAC may hide objects.
 
-import type { Doubt } from '../cluster/doubt.ts'
-import { type MissingObject, missingObject } from '../cluster/doubt-reason.ts'
 import type { Input } from './input.ts'
 
 /**
@@ -24,13 +22,4 @@ export function wasListed({ isCluster, partial }: Input, kind: string, namespace
   // succeeded.
   const listedNamespaces = partial?.[kind]
   return listedNamespaces === undefined || (namespace !== undefined && listedNamespaces.includes(namespace))
-}
-
-/** Returns the reason and remedy for an object that may exist although the input lacks it. */
-export function notInInput({ isCluster }: Input, object: MissingObject): Required<Pick<Doubt, 'reason' | 'fix'>> {
-  const { kind, namespace } = object
-  const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
-  return isCluster
-    ? { reason: missingObject(object), fix: `run it with permission to list ${kind} objects${scope}` }
-    : { reason: missingObject(object, { name: 'complete' }), fix: `add the files that define the ${kind}` }
 }

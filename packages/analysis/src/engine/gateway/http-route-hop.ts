@@ -13,8 +13,8 @@ import {
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
 import { type RequestBranch, simulateController } from '@kubewire/nginx-gen/internal'
+import { notInInput } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
-import { notInInput } from '../../input/completeness.ts'
 import { routeManifest } from '../../input/gateway-input.ts'
 import { backendRefsWithWeight } from '../../input/served-routes.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'

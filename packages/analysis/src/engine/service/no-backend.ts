@@ -2,8 +2,8 @@
 // ready, or a mismatched port name. Used by `explain` and `--probe`.
 
 import { type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
+import { notInInput } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
-import { notInInput } from '../../input/completeness.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { declaredPorts, whyNoNamedPort } from '../../input/pod-ports.ts'
 import { findSelectorNearMatch, printLabels } from '../../input/selector-miss.ts'

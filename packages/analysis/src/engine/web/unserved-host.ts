@@ -2,8 +2,8 @@
 // by something that is not evaluated, such as the routing API of another product.
 
 import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { notInInput } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
-import { notInInput } from '../../input/completeness.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { mayHideObjects } from '../../input/input.ts'
 import {
