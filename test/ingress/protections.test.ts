@@ -8,17 +8,29 @@ import { describe, expect, it } from 'vitest'
 import { controllerOptions, startController } from './lab/in-memory-controller.ts'
 import { configMap, gateway, gatewayApi, ingress, route, service } from './lab/objects.ts'
 
-const extension = createExtension(({ at, directive, values }) => {
-  const common = { group: 'other', scope: 'location', risk: 'Low', value: values.flag, invalid: 'deny', tier: 3 }
-  const staffOnly = { ...common, names: ['staff-only'], protective: true, summary: 'denies everyone', fallback: 'open' }
-  const staff = {
-    name: 'staff',
-    annotations: [staffOnly, { ...staffOnly, names: ['staff-note'], protective: false }],
-    resolve: (read) => read(staffOnly),
-    render: (isOn) => (isOn ? [at('access', directive('deny', 'all'))] : []),
-  }
-  return { families: [staff] }
-})
+const staffExtension = (invalid) =>
+  createExtension(({ at, directive, values }) => {
+    const common = { group: 'other', scope: 'location', risk: 'Low', value: values.flag, invalid, tier: 3 }
+    const staffOnly = {
+      ...common,
+      names: ['staff-only'],
+      protective: true,
+      summary: 'denies everyone',
+      fallback: 'open',
+    }
+    const staffNote = { ...staffOnly, names: ['staff-note'], protective: false }
+    const staff = {
+      name: 'staff',
+      annotations: [staffOnly, staffNote],
+      resolve: (read) => {
+        read(staffNote)
+        return read(staffOnly)
+      },
+      render: (isOn) => (isOn ? [at('access', directive('deny', 'all'))] : []),
+    }
+    return { families: [staff] }
+  })
+const extension = staffExtension('deny')
 
 const host = 'shop.example.org'
 const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
@@ -205,6 +217,17 @@ describe("the value of an extension's protective annotation", () => {
   ])('decides whether a failing reload closes the path: %s', async (text, isClosed) => {
     expect(await users.reload(withValue(text))).toBe(isClosed)
   })
+})
+
+it.each([
+  [{ 'staff-only': 'maybe' }, true],
+  [{ 'staff-only': 'false' }, false],
+  [{ 'staff-note': 'maybe' }, false],
+  [{ satisfy: 'maybe' }, false],
+])("with invalid: 'ignore', %o denies the path: %s", async (annotations, isDenied) => {
+  const { pipeline } = await start({ annotations, extension: staffExtension('ignore') })
+  const locations = pipeline.model().servers.flatMap((server) => server.locations)
+  expect(locations.find(({ route }) => route.path === '/admin').denied !== undefined).toBe(isDenied)
 })
 
 it.each([

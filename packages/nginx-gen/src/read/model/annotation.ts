@@ -43,7 +43,7 @@ export interface Annotation<T> {
   readonly invalid: InvalidValueEffect
   /**
    * Whether the annotation restricts access. An invalid value must then deny, reject, or fall back to the strictest
-   * setting.
+   * setting. In an extension, `invalid: 'ignore'` then acts as `deny`.
    */
   readonly protective?: boolean
   /**

@@ -14,7 +14,7 @@ import type { NginxProblemCode } from '../../problem-codes.ts'
 import { listCaptureGroups, renameCaptureGroups } from '../annotations/captures.ts'
 import { usesGlobalAuth } from '../annotations/external-auth.ts'
 import { exceededLimit } from '../annotations/limits.ts'
-import { families } from '../annotations/registry.ts'
+import { annotations as builtInAnnotations, families } from '../annotations/registry.ts'
 import { retiredAnnotations } from '../annotations/retired.ts'
 import type { RiskLevel } from '../config-map/security.ts'
 import { resourceLimits } from '../flags/budgets.ts'
@@ -260,8 +260,10 @@ export class IngressAnnotationParser {
     // COMPAT: with validation off, ingress-nginx ignores a value that it cannot parse. Here, an annotation that
     // restricts access (`protective`) still rejects the Ingress, and `deny` applies in any case.
     const isEnforced = this.context.options.validatesAnnotations || annotation.protective
+    // A built-in protection that ignores a value has a safe default. An extension's default may be no protection.
+    const mayFailOpen = annotation.protective && !builtInAnnotations.includes(annotation)
     if (annotation.invalid === 'refuse' && isEnforced) this.#reject('NGX_ANNOTATION_VALUE', annotation, message)
-    else if (annotation.invalid === 'deny') this.#deny('NGX_ANNOTATION_VALUE', annotation, message)
+    else if (annotation.invalid === 'deny' || mayFailOpen) this.#deny('NGX_ANNOTATION_VALUE', annotation, message)
     else
       this.#report(
         'NGX_ANNOTATION_VALUE',
