@@ -14,7 +14,7 @@ import {
 } from '@kubewire/daemon-kit'
 import type { ClusterSnapshot, Ingress } from '@kubewire/kube-model'
 import { type GatewayRoute, gatewayGroup, withoutGatewayKinds } from '@kubewire/kube-model/gateway'
-import type { Admission, ControllerOptions } from '@kubewire/nginx-gen'
+import type { Admission, ExtendedOptions } from '@kubewire/nginx-gen'
 import { admitRoute, admitWithOwnershipCheck, type HostClaimant } from '@kubewire/nginx-gen/internal'
 import { merge } from 'rxjs'
 import { checkKeyMatchesCertificate } from './certificates/trust.ts'
@@ -38,7 +38,7 @@ export interface AdmissionWebhookOptions {
    * resolves to true if there were any, in which case the check must be repeated.
    */
   readonly waitForNewSecrets: () => Promise<boolean>
-  readonly controllerOptions: Partial<ControllerOptions>
+  readonly controllerOptions: Partial<ExtendedOptions>
   /** Called after each check of an Ingress, to update the metrics. */
   readonly onIngressChecked: (
     outcome: 'success' | 'error',

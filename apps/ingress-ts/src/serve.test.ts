@@ -484,6 +484,56 @@ it('writes only Events while another replica holds the Lease', async () => {
   expect(api.written(/(?<!events)$/)).toEqual([])
 })
 
+/** Sends an object to the webhook. Returns `allowed`, or why it is rejected. */
+async function review(object) {
+  object.metadata.uid = randomUUID()
+  const kind = { group: object.apiVersion.split('/')[0], kind: object.kind }
+  const request = requestTls({
+    host: '127.0.0.1',
+    port: otherPort,
+    method: 'POST',
+    rejectUnauthorized: false,
+    agent: false,
+  })
+  const [response] = await once(request.end(JSON.stringify({ request: { uid: '1', kind, object } })), 'response')
+  const { allowed, status } = (await json(response)).response
+  return allowed ? 'allowed' : status.message
+}
+
+it("validates an extension's annotation in the admission webhook, by the extension's current version", async () => {
+  const { start, at } = await createWorld()
+  // The directive stands for one of a third-party module, which the webhook does not know.
+  const extend = (offices) =>
+    writeFileSync(
+      at('extension.mjs'),
+      `export default ({ at, directive, values }) => {
+        const value = values.oneOf(${JSON.stringify(offices)})
+        const office = { names: ['office'], risk: 'Low', value, invalid: 'refuse' }
+        const render = (name) => (name ? [at('access', directive('office_only', name))] : [])
+        return { families: [{ name: 'office', annotations: [office], resolve: (read) => read(office), render }] }
+      }`,
+    )
+  writeFileSync(at('cert'), cert)
+  writeFileSync(at('key'), key)
+  extend(['berlin'])
+  const { stop } = await start({
+    'validating-webhook': `127.0.0.1:${otherPort}`,
+    'validating-webhook-certificate': at('cert'),
+    'validating-webhook-key': at('key'),
+    extension: at('extension.mjs'),
+  })
+  const reviewOffice = (name) => {
+    const object = front('shop/office', 'office.test')
+    object.metadata.annotations = { ...object.metadata.annotations, 'nginx.ingress.kubernetes.io/office': name }
+    return review(object)
+  }
+  await eventually(() => reviewOffice('berlin')).toBe('allowed')
+  expect(await reviewOffice('rome')).toMatch(/office.*expected .*berlin.*"rome"/)
+  extend(['berlin', 'rome'])
+  await eventually(() => reviewOffice('rome')).toBe('allowed')
+  await stop()
+})
+
 it('denies a host of another namespace in the admission webhook, and reloads a changed extension', async () => {
   const { api, start, at, read, warnings } = await createWorld()
   const extend = (mark) =>
@@ -504,20 +554,6 @@ it('denies a host of another namespace in the admission webhook, and reloads a c
     'validating-webhook-key': at('key'),
     extension: at('extension.mjs'),
   })
-  const review = async (object) => {
-    object.metadata.uid = randomUUID()
-    const kind = { group: object.apiVersion.split('/')[0], kind: object.kind }
-    const request = requestTls({
-      host: '127.0.0.1',
-      port: otherPort,
-      method: 'POST',
-      rejectUnauthorized: false,
-      agent: false,
-    })
-    const [response] = await once(request.end(JSON.stringify({ request: { uid: '1', kind, object } })), 'response')
-    const { allowed, status } = (await json(response)).response
-    return allowed ? 'allowed' : status.message
-  }
   const claim = (key) => front(key, 'tea.test', '/more')
   await eventually(() => review(claim('shop/more'))).toBe('allowed')
   const route = (key) =>

@@ -7,7 +7,7 @@ import { resolve } from 'node:path'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
-import { allDynamicData, type Pipeline, type PipelineChange } from '@kubewire/nginx-gen/internal'
+import { allDynamicData, optionsOfExtension, type Pipeline, type PipelineChange } from '@kubewire/nginx-gen/internal'
 import { serveAdmission } from './admission.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import type { ClusterState } from './cluster/cluster-state.ts'
@@ -258,9 +258,9 @@ async function startAdmissionWebhook(
     // With `--host-ownership`, says why an object may not use its host names.
     ownershipError: (claimant) => pipeline.whyNotAdmitted(claimant),
     waitForNewSecrets: clusterState.waitForNewSecrets,
-    // This is a getter because the options change when IngressClasses become readable.
+    // This is a getter because the options change when IngressClasses become readable, or the extension changes.
     get controllerOptions() {
-      return pipeline.options.options
+      return { ...pipeline.options.options, ...optionsOfExtension(pipeline.extension) }
     },
     onIngressChecked: controllerMetrics.recordAdmission,
     log,

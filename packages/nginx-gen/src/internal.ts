@@ -59,6 +59,7 @@ export { configMapNamed, controllerConfigMaps } from './read/flags/controller-co
 export { argsOfControllerOptions } from './read/flags/from-flags.ts'
 export { type InstalledController, inferControllerOptions } from './read/flags/infer-options.ts'
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
+export { optionsOfExtension } from './read/model/extended-options.ts'
 export { serverChecksFor } from './read/model/server.ts'
 export { type PathProtections, readProtections } from './read/protections/path-protections.ts'
 export { proxyingOf } from './read/translate/route-features.ts'

@@ -126,7 +126,9 @@ function admitTranslated(
   const servers = model.servers.filter(({ locations }) =>
     locations.some(({ route }) => route.ingress && isRefTo(route.ingress, ingress)),
   )
-  const tree = renderConfig({ ...model, servers })
+  // The controller's extension may use the directives of any nginx module, so only `nginx -t` can check those.
+  const renderOptions = options.hasExtension ? { ...model.options, extraFamilies: [] } : model.options
+  const tree = renderConfig({ ...model, servers, options: renderOptions })
   const configBytes = printConfig(tree).length
   const configError = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
   if (configError !== undefined) return { ...rejectWith(messageOf(configError)), configBytes }
