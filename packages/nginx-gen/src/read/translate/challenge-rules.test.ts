@@ -127,6 +127,31 @@ describe('an edited-in challenge', () => {
     }
   })
 
+  describe.each([
+    [{ 'use-regex': 'true' }, '/.*'],
+    [{ 'rewrite-target': '/' }, '/.*'],
+    [{ 'rewrite-target': '/' }, '/'],
+  ])('in a rule with %o and the path %s', (annotations, sitePath) => {
+    const original = site(host, annotations, { path: sitePath })
+    const withPath = (path, pathType) => {
+      const edited = structuredClone(original)
+      edited.spec.rules[0].http.paths.unshift({ ...solver().spec.rules[0].http.paths[0], path, pathType })
+      return edited
+    }
+
+    it.each(['Exact', 'ImplementationSpecific'])('is not a regex as %s', (pathType) => {
+      const [before, during] = [serve(original), serve(withPath(token, pathType))]
+      expect(during(host, token)).toBe('shop-solver-80')
+      for (const path of ['/', `${token}x`, token.replace('.', 'x'), token.toUpperCase()])
+        expect(during(host, path), path).toBe(before(host, path))
+    })
+
+    it('leaves a handwritten regex for all tokens a regex', () => {
+      const request = serve(withPath('/.well-known/acme-challenge/(.*)', 'ImplementationSpecific'))
+      expect(request(host, token)).toBe('shop-solver-80')
+    })
+  })
+
   it("has its Ingress's allow list", () => {
     expect(serve(editedInPlace(aliased({ 'allowlist-source-range': '10.0.0.0/8' })))(host, token)).toBe('denied 403')
   })

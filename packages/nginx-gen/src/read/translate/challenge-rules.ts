@@ -69,12 +69,12 @@ export function asksForWwwRedirect(parsed: ParsedIngress, host: string): boolean
   return !hasOnlyChallengeRules(parsed, host) || parsed.hosts.every((other) => hasOnlyChallengeRules(parsed, other))
 }
 
-/** Marks the path of a challenge rule, and removes `app-root`, which would redirect the host's `/`. */
+/** Removes `app-root` from the path of a challenge rule, where it would redirect the host's `/`. */
 export function asChallenge(location: LocationDraft): LocationDraft {
   const rewriting = featureOf(location.features, rewrite)
-  if (rewriting.appRoot === undefined) return { ...location, isChallenge: true }
+  if (rewriting.appRoot === undefined) return location
   const features = { ...location.features, [rewrite.name]: { ...rewriting, appRoot: undefined } }
-  return { ...location, isChallenge: true, features }
+  return { ...location, features }
 }
 
 /**

@@ -6,6 +6,7 @@
 import { compareText, type Problem, quoteFound } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { forcesRegexPaths, isValidPathRegex, rewrite } from '../annotations/rewrite.ts'
+import { acmeChallengePath } from '../claims/claims.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { InternalLocation, Location, LocationMatch } from '../model/location.ts'
 import type { LocationDraft } from './rule-parts.ts'
@@ -32,8 +33,13 @@ export function buildOrderedLocations(
   return { locations: withoutDuplicates(usable.map((split) => toLocation(split, usesRegex))), usesRegex }
 }
 
-function forcesRegex({ isChallenge, features }: LocationDraft, path: string): boolean {
-  return !isChallenge && forcesRegexPaths(featureOf(features, rewrite), path)
+function forcesRegex(draft: LocationDraft, path: string): boolean {
+  return forcesRegexPaths(featureOf(draft.features, rewrite), path) && mayBeRegex(draft)
+}
+
+/** As a regex, an ACME challenge would also match longer tokens, and lose to the regex locations of a snippet. */
+function mayBeRegex({ path }: LocationDraft): boolean {
+  return !acmeChallengePath.test(path)
 }
 
 /**
@@ -96,8 +102,7 @@ function addSplitPaths(draft: LocationDraft, exactPaths: ReadonlySet<string>, sp
 
 function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): InternalLocation {
   const nonRegexMatch = pathType === 'Exact' ? 'exact' : 'prefix'
-  // As a regex, a challenge would also match longer tokens, and lose to the regex locations of a snippet.
-  const match: LocationMatch = usesRegex && !draft.isChallenge ? 'regex' : nonRegexMatch
+  const match: LocationMatch = usesRegex && mayBeRegex(draft) ? 'regex' : nonRegexMatch
   return {
     route: {
       match,

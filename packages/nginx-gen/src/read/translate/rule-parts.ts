@@ -35,8 +35,6 @@ export interface LocationDraft {
   readonly denialReason: string | undefined
   /** The parsed annotations of the Ingress. */
   readonly features: FeatureValues
-  /** Whether this is a path of a challenge rule (challenge-rules.ts). It is never matched as a regex. */
-  readonly isChallenge?: boolean
   /** See `exemptHostOf`. */
   readonly exemptHost?: string
 }
