@@ -39,6 +39,7 @@ const quarantined = { 'proxy-next-upstream-timeout': '13' }
 const testConfig = (text) => (/proxy_next_upstream_timeout 13/.test(text) ? { message: 'rejected' } : undefined)
 
 const snippetSessions = 'The controller does not evaluate snippets for a session.'
+const inherited = 'The last good version inherits the protection too.'
 const invalidFilter =
   'A route is never rejected or quarantined as a whole: a filter that cannot be applied answers 500.'
 
@@ -60,7 +61,8 @@ const sources = [
   ].map((settings) => ({
     name: `${Object.keys(settings)} in the ConfigMap`,
     settings,
-    quarantine: 'The last good version inherits the protection too.',
+    quarantine: inherited,
+    rejectedUpdate: inherited,
     reload: 'One change of the ConfigMap must not close every host.',
   })),
   {
@@ -71,12 +73,14 @@ const sources = [
     },
     reload: 'The filter takes effect without a reload.',
     rejection: invalidFilter,
+    rejectedUpdate: invalidFilter,
     quarantine: invalidFilter,
   },
   {
     name: 'an ExtensionRef filter',
     filter: { type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'login' } },
     rejection: invalidFilter,
+    rejectedUpdate: invalidFilter,
     quarantine: invalidFilter,
   },
   {
@@ -133,6 +137,13 @@ const start = (source, moreAnnotations = {}) =>
   startController(objectsOf(source, moreAnnotations), { extension: source.extension, testConfig })
 const servedVersion = ({ pipeline }) => pipeline.outputs.ingressesToTranslate.get('shop/admin')?.version
 
+async function versionAfterUpdate(source, objects) {
+  const controller = await start(source)
+  await controller.replace(objects)
+  expect(servedVersion(controller)).toMatch(/^(?:denial|last-good)$/)
+  return servedVersion(controller)
+}
+
 const offlineOptions = { ingress: controllerOptions }
 const manifestsOf = (source) =>
   readManifests(
@@ -147,10 +158,10 @@ const users = {
     return servedVersion(await start(source, rejected)) === 'denial'
   },
   async quarantine(source) {
-    const controller = await start(unprotected(source))
-    await controller.replace(objectsOf(source, quarantined))
-    expect(servedVersion(controller)).toMatch(/^(?:denial|last-good)$/)
-    return servedVersion(controller) === 'denial'
+    return (await versionAfterUpdate(unprotected(source), objectsOf(source, quarantined))) === 'denial'
+  },
+  async rejectedUpdate(source) {
+    return (await versionAfterUpdate(unprotected(source), objectsOf(source, rejected))) === 'denial'
   },
   async reload(source) {
     const controller = await start(unprotected(source))
@@ -216,6 +227,36 @@ describe("the value of an extension's protective annotation", () => {
     ['maybe', true],
   ])('decides whether a failing reload closes the path: %s', async (text, isClosed) => {
     expect(await users.reload(withValue(text))).toBe(isClosed)
+  })
+})
+
+describe('a rejected update', () => {
+  const allowlist = { 'allowlist-source-range': '10.0.0.0/8' }
+  const sourceWith = (annotations) => ({ annotations, extension: staffExtension('refuse') })
+
+  it.each([
+    [{}, { 'staff-only': 'maybe' }, 'denial'],
+    [{}, { ...basic, 'auth-type': 'maybe' }, 'denial'],
+    [{}, { 'auth-tls-secret': 'no name' }, 'denial'],
+    [{ 'auth-tls-secret': 'shop/users' }, { 'auth-tls-secret': 'no name' }, 'last-good'],
+    [{ 'staff-only': 'true' }, { 'staff-only': 'maybe' }, 'last-good'],
+    [{ 'staff-only': 'false' }, { 'staff-only': 'false', ...rejected }, 'last-good'],
+    [{ 'auth-url': '' }, { 'auth-url': '', ...rejected }, 'last-good'],
+    [basic, { ...basic, 'auth-type': 'maybe' }, 'last-good'],
+    [{}, { 'allowlist-source-range': '0.0.0.0/0', ...rejected }, 'last-good'],
+    [allowlist, { 'allowlist-source-range': '10.1.0.0/16', ...rejected }, 'last-good'],
+    [allowlist, { ...allowlist, ...basic, satisfy: 'any', ...rejected }, 'last-good'],
+  ])('from %o to %o is served as %s', async (before, after, version) => {
+    expect(await versionAfterUpdate(sourceWith(before), objectsOf(sourceWith(after)))).toBe(version)
+  })
+
+  it.each([
+    [allowlist, 'denial'],
+    [{}, 'last-good'],
+  ])('with a forbidden path and %o is served as %s', async (annotations, version) => {
+    const update = ingress('shop', 'admin', annotations, { host, paths: ['/admin', '/etc/passwd'] })
+    const others = objectsOf({}).filter(({ metadata }) => metadata.name !== 'admin')
+    expect(await versionAfterUpdate({}, [...others, update])).toBe(version)
   })
 })
 

@@ -6,7 +6,7 @@
 // `features` of a location or Ingress are its parsed annotations. `denied` is set if an invalid annotation makes it
 // reject every request.
 
-import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, type ObjectRef } from '@kubewire/kube-model'
 import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
 import { clientCertificates } from '../../read/annotations/client-certificates.ts'
@@ -64,18 +64,28 @@ export function addsAccessCheck(
   current: ParsedIngress,
   { settings, options }: ReadContext,
 ): boolean {
-  const accessOf = ({ features, denialReason, ingress }: ParsedIngress): PathAccess => {
+  const textOf = ({ metadata }: Ingress, name: string): string =>
+    metadata?.annotations?.[`${options.annotationsPrefix}/${name}`]?.trim() ?? ''
+  const hasNewValue: HasAnnotation = (...names) =>
+    names.some((name) => !['', textOf(previous.ingress, name)].includes(textOf(current.ingress, name)))
+  const accessOf = ({ features, denialReason, isRejected, ingress }: ParsedIngress): PathAccess => {
     const server = {
       clientAuth: featureOf(features, clientCertificates),
       snippet: featureOf(features, snippets).server,
     }
     // The annotations apply to all paths of the Ingress, so `/` stands for any of them.
     const access = readProtections({ features, path: '/', server }, settings)
-    return denialReason === undefined
-      ? access
-      : withPlaceholderChecks(access, createAnnotationTest(ingress, options.annotationsPrefix))
+    if (denialReason !== undefined)
+      return withPlaceholderChecks(access, createAnnotationTest(ingress, options.annotationsPrefix))
+    // The new value of a check may be the one that did not parse.
+    return isRejected ? { ...access, checks: withPlaceholderChecks(access, hasNewValue).checks } : access
   }
-  return !current.isCanary && addsProtection(compareAccess(accessOf(previous), accessOf(current)))
+  // An `auth-tls-secret` that does not parse leaves no client certificate settings to compare.
+  const addsUnreadableCa =
+    current.isRejected &&
+    hasNewValue('auth-tls-secret') &&
+    [previous, current].every(({ features }) => featureOf(features, clientCertificates) === undefined)
+  return !current.isCanary && (addsUnreadableCa || addsProtection(compareAccess(accessOf(previous), accessOf(current))))
 }
 
 /**

@@ -2,7 +2,7 @@
 // Ingress. The first usable version in this order wins:
 //
 // 1. `wanted`: the current version, as it is in the cluster, unless it is invalid or quarantined (rejected by nginx).
-// 2. `last-good`: the last version that nginx accepted.
+// 2. `last-good`: the last version that nginx accepted, unless it lacks a protection of the current one.
 // 3. `denial`: a substitute whose paths answer 503 instead of falling through to another Ingress. Only an Ingress with
 //    access rules has one.
 // 4. `prefix-denial`: a denial without regexes.
@@ -56,9 +56,11 @@ export function chooseVersion(key: string, parts: StageContext): { inCluster?: I
     const lastGood = quarantine.lastGoodIngress(inCluster, context)
     if (lastGood === undefined || !isSelected(lastGood, /* problems */ [])) return undefined
     const parsed = parseFallback(lastGood)
-    if (quarantined === undefined || parsed === undefined || parsedCurrent === undefined) return parsed
-    // Do not fall back to a version that lacks an access check which the quarantined version adds.
-    return addsAccessCheck(parsed, parsedCurrent, context) ? undefined : parsed
+    if (parsed === undefined || (isWaitingForSecret && quarantined === undefined)) return parsed
+    // A spec that failed inspection must not be parsed, so its annotations are read with the last good spec.
+    const current = parsedCurrent ?? ingressReader({ ...inCluster, spec: lastGood.spec ?? {} })
+    // Do not fall back to a version that lacks an access check which the rejected or quarantined version adds.
+    return addsAccessCheck(parsed, current, context) ? undefined : parsed
   }
   const parseVersion: { readonly [V in IngressVersion]: () => ParsedIngress | undefined } = {
     wanted: () => (isWaitingForSecret ? undefined : parsedCurrent),

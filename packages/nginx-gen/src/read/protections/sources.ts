@@ -104,6 +104,12 @@ export function readSnippetRestrictions(texts: readonly (string | undefined)[]):
 /** A special key in `FeatureValues`. It lists the families of an extension that protect the Ingress, if any do. */
 const protectingFamiliesFeature = 'protecting-families'
 
+interface ParseOutcome {
+  readonly context: ResolveContext
+  readonly denialReason: string | undefined
+  readonly rejectedAnnotations: readonly unknown[]
+}
+
 /**
  * Returns the entry of `FeatureValues` that marks an extension's protections. A family protects if a `protective`
  * annotation is set, unless its value is as without annotations. `false` equals no value.
@@ -112,16 +118,17 @@ export function markExtensionProtections(
   values: readonly (readonly [string, unknown])[],
   defaults: FeatureValues,
   extraFamilies: Families,
-  { context, denialReason }: { readonly context: ResolveContext; readonly denialReason: string | undefined },
+  { context, denialReason, rejectedAnnotations }: ParseOutcome,
 ): readonly (readonly [string, unknown])[] {
   const names = extraFamilies
     .filter((family) => family.annotations.some((annotation) => annotation.protective && context.has(annotation)))
-    .map(({ name }) => name)
-    .filter((name) => {
+    .filter(({ name, annotations: own }) => {
+      if (own.some((annotation) => annotation.protective && rejectedAnnotations.includes(annotation))) return true
       const value = values.find(([family]) => family === name)?.[1]
       // If an invalid annotation makes the Ingress answer 503, the values prove nothing.
       return denialReason !== undefined || !deepEqual(value ?? false, defaults[name] ?? false)
     })
+    .map(({ name }) => name)
   return names.length === 0 ? [] : [[protectingFamiliesFeature, names]]
 }
 

@@ -4,7 +4,7 @@
 //
 // A problem has one of three effects: the value is ignored (`warn`), the paths of the Ingress return 503 (`deny`), or
 // the whole Ingress is rejected (`refuse`). A rejected Ingress keeps being served in its "last good" version, the
-// latest one that was valid, if there is one.
+// latest one that was valid, unless there is none or it lacks a protection of the new one.
 
 import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
@@ -54,6 +54,8 @@ export class IngressAnnotationParser {
   denialReason: string | undefined
   /** Whether the whole Ingress is rejected. */
   isRejected = false
+  /** The annotations whose value rejects the Ingress. */
+  readonly rejectedAnnotations: Pick<Annotation<unknown>, 'names'>[] = []
   readonly context: ResolveContext
   readonly #ingress: Ingress | undefined
   /** All annotations of the Ingress, by their full name. */
@@ -290,6 +292,7 @@ export class IngressAnnotationParser {
     reason: string | AnnotationFault,
   ): void {
     this.isRejected = true
+    if (code === 'NGX_ANNOTATION_VALUE') this.rejectedAnnotations.push(annotation)
     this.#report(code, 'rejects', annotation, reason, this.#describeRejection())
   }
 
