@@ -61,6 +61,8 @@ export function createIngressStatusWriter(parts: IngressStatusWriterParts): Ingr
     let lastError: string | undefined
     let addresses: readonly LoadBalancerIngress[] = []
     isFullReconcileDue = true
+    // With `AbortSignal.any`, Node 20 would keep a reference on `signal` for each sleep of the term.
+    signal.addEventListener('abort', () => sleepInterrupter.abort(), { once: true })
     while (!signal.aborted) {
       // The sleep below lasts until the end of the interval, unless `scheduleReconcile` ends it early.
       const wasWoken = sleepInterrupter.signal.aborted
@@ -93,10 +95,7 @@ export function createIngressStatusWriter(parts: IngressStatusWriterParts): Ingr
         lastError = String(error)
         parts.log[level]('failed to update Ingress status, retrying at the next interval', { error: lastError })
       }
-      await systemClock.sleep(
-        Math.max(intervalEndMs - systemClock.nowMs(), 0),
-        AbortSignal.any([signal, sleepInterrupter.signal]),
-      )
+      await systemClock.sleep(Math.max(intervalEndMs - systemClock.nowMs(), 0), sleepInterrupter.signal)
     }
     isLeader = false
     parts.onLeadershipChange(false)
