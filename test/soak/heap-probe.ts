@@ -1,8 +1,8 @@
 // Preloaded into a process under test. It answers HTTP requests on the abstract socket `heap-probe-PID` with the bytes
-// that the process uses after a full garbage collection.
+// that the process uses for data after a full garbage collection.
 
 import { createServer } from 'node:http'
-import { setFlagsFromString } from 'node:v8'
+import { getHeapCodeStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 setFlagsFromString('--expose-gc')
@@ -13,6 +13,8 @@ const server = createServer((_request, response) => {
   collectGarbage()
   collectGarbage()
   const { heapUsed, external } = process.memoryUsage()
-  response.end(String(heapUsed + external))
+  // Like LuaJIT's traces, V8's code grows for as long as further functions become hot.
+  const { code_and_metadata_size: code, bytecode_and_metadata_size: bytecode } = getHeapCodeStatistics()
+  response.end(String(heapUsed + external - code - bytecode))
 })
 server.listen(`\0heap-probe-${process.pid}`).unref()
