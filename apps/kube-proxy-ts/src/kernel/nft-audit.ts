@@ -89,11 +89,24 @@ export function createNftAudit(options: NftAuditOptions, unusedObjects: UnusedOb
 
 /**
  * Formatting changes the listed text only together with the wanted text. If just one of them has changed, another
- * process has edited the object, or has undone a sync.
+ * process has edited the object, or has undone a sync. If both have, an edit may have followed the sync, so they must
+ * still differ in the same words.
  */
 function isSameFormatting(known: NftDifference | undefined, difference: NftDifference): boolean {
   if (known === undefined) return false
-  return (known.listedText === difference.listedText) === (known.wantedText === difference.wantedText)
+  const isListedSame = known.listedText === difference.listedText
+  const isWantedSame = known.wantedText === difference.wantedText
+  if (isListedSame || isWantedSame) return isListedSame && isWantedSame
+  return differingWords(known) === differingWords(difference)
+}
+
+/** Returns the words that the listing has more often (`+`) or less often (`-`) than the wanted text. */
+function differingWords({ listedText, wantedText }: NftDifference): string {
+  const surplus = new Map<string, number>()
+  for (const word of listedText.match(/\S+/g) ?? []) surplus.set(word, (surplus.get(word) ?? 0) + 1)
+  for (const word of wantedText.match(/\S+/g) ?? []) surplus.set(word, (surplus.get(word) ?? 0) - 1)
+  const words = [...surplus].flatMap(([word, count]) => (count === 0 ? [] : `${count > 0 ? '+' : '-'}${word}`))
+  return words.sort().join(' ')
 }
 
 function describeDifferences(differences: readonly NftDifference[]): string {

@@ -241,6 +241,22 @@ describe('the nftables backend', () => {
     expect(await audit(changed.replace(' accept\n', ' drop\n'))).toBe(differs('masquerading'))
   })
 
+  it.each([
+    ['is formatted as before', 'dnat ip to 10.244.1.6:8080', false],
+    ['has another endpoint', 'dnat ip to 10.244.1.7:8080', true],
+    ['has lost its rule', 'accept', true],
+  ])('after a sync has changed a formatted chain, checks whether it %s', async (_name, rule, isReported) => {
+    const formatted = intact.replace('dnat to 10.244.1.5:8080', 'dnat ip to 10.244.1.5:8080')
+    nft.epoch = 1
+    await repair(formatted, formatted)
+    await audit(formatted)
+    await repair(formatted, formatted)
+    expect(formatting).toHaveLength(1)
+    await apply(false, web, slice('10.244.1.6'))
+    const listing = intact.replace('dnat to 10.244.1.5:8080', rule).replaceAll('10.244.1.5', '10.244.1.6')
+    expect(await audit(listing)).toBe(isReported ? formatting[0] : undefined)
+  })
+
   it('ignores a difference only after two repairs if another program commits meanwhile', async () => {
     nft.epoch = 1
     await repair(changed, changed)
