@@ -47,6 +47,14 @@ it.each([
   expect(warningsOf(new SimulatedCluster([...gatewayBaseObjects, old, ...objects]))).toEqual([])
 })
 
+it.each([
+  [0, '/.well-known/acme-challenge/token'],
+  [1, '/.well-known/security.txt'],
+])('gives %i warnings for two routes with the Exact path %s', (count, value) => {
+  const routes = ['old', 'new'].map((name, minute) => route(name, minute, [{ path: { type: 'Exact', value } }]))
+  expect(warningsOf(new SimulatedCluster([...gatewayBaseObjects, ...routes]))).toHaveLength(count)
+})
+
 it('gives the same warnings in the pipeline while routes change', () => {
   const edit = fc.record({
     name: fc.constantFrom('a', 'b', 'c'),

@@ -3,6 +3,7 @@
 
 import { groupBy, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedMatch, type ResolvedRoute } from '@kubewire/kube-model/gateway'
+import { isAcmeSolverRoute } from '../../../read/claims/gateway-claims.ts'
 import type { RestrictedRoute } from '../../../read/claims/without-claims.ts'
 import { routerPortKey } from '../../../read/model/gateway-keys.ts'
 import type { Model } from '../../../read/model/model.ts'
@@ -58,6 +59,8 @@ export function duplicateRouteProblems(
   winners: readonly ObjectRef[],
 ): readonly Problem[] {
   if (winners.length === 0 || winners.length < keys.size) return []
+  // cert-manager can create a challenge's route twice, and deletes the spare one itself.
+  if (isAcmeSolverRoute(route)) return []
   const names = [...new Set(winners.map(printRef))].sort()
   const listed = names.length > maxNamedWinners ? [...names.slice(0, maxNamedWinners), 'others'] : names
   return [
