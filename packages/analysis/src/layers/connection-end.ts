@@ -1,7 +1,7 @@
 // Parses the `--from` and `--to` arguments of the explain commands. Each is an address, or a reference to an object
 // such as `service/shop/tea`.
 
-import type { ClusterSnapshot } from '@kubewire/kube-model'
+import type { ClusterSnapshot, IpFamily } from '@kubewire/kube-model'
 import { type ConnectionEnd, ConnectionEndError, parseConnectionEnd as parse } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 
@@ -22,8 +22,8 @@ export function rethrowAsArgumentError<T>(read: () => T): T {
  *
  * @throws ArgumentError when the text is malformed, or the snapshot lacks the named object, its address or its port
  */
-export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
-  return rethrowAsArgumentError(() => parse(text, snapshot))
+export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot, preferredFamily?: IpFamily): ConnectionEnd {
+  return rethrowAsArgumentError(() => parse(text, snapshot, preferredFamily))
 }
 
 /** Returns a note if the named object has no address in the input and one was assumed. */

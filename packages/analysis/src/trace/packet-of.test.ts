@@ -1,6 +1,6 @@
 import { snapshotOf } from '@kubewire/kube-model'
-import { node } from '@kubewire/kube-model/testing'
-import { expect, test } from 'vitest'
+import { node, pod, service } from '@kubewire/kube-model/testing'
+import { describe, expect, test } from 'vitest'
 import { buildPacket, nodeForPacket } from './packet-of.ts'
 
 const snapshot = snapshotOf([
@@ -40,4 +40,30 @@ test.each([
   ],
 ])('%s', (_, question, message) => {
   expect(() => buildPacket(question, snapshot, undefined)).toThrow(message)
+})
+
+describe('in a dual-stack cluster', () => {
+  const dualStack = snapshotOf([
+    service('shop/web', { clusterIP: '10.96.4.6', clusterIPs: ['10.96.4.6', 'fd00:96::6'] }),
+    service('shop/tea', { clusterIP: '10.96.4.4' }),
+    pod('shop/client', ['10.244.1.9', 'fd00:244::9']),
+    node('node-1', ['192.0.2.11', '2001:db8::11']),
+  ])
+  const addressesOf = (from, to) => {
+    const { source, destination } = buildPacket({ from, to, protocol: '' }, dualStack, undefined)
+    return [source.text, destination.text]
+  }
+
+  test.each([
+    ['fd00:244::8', 'service/shop/web', ['fd00:244::8', 'fd00:96::6']],
+    ['2001:db8::99', 'node/node-1:30080', ['2001:db8::99', '2001:db8::11']],
+    ['pod/shop/client', '[fd00:96::6]:80', ['fd00:244::9', 'fd00:96::6']],
+    ['pod/shop/client', 'service/shop/web', ['10.244.1.9', '10.96.4.6']],
+  ])('a packet from %s to %s has the addresses %j', (from, to, addresses) => {
+    expect(addressesOf(from, to)).toEqual(addresses)
+  })
+
+  test('rejects an IPv6 client of an IPv4 Service', () => {
+    expect(() => addressesOf('fd00:244::8', 'service/shop/tea')).toThrow('two addresses of one family')
+  })
 })

@@ -17,7 +17,7 @@ export interface PacketEnds {
 
 /**
  * Builds the packet as it enters the rules of `node`. A packet from one of the node's own addresses counts as locally
- * generated.
+ * generated. The name of a dual-stack object gives its address in the other end's IP family.
  *
  * @throws ArgumentError if the source, destination or protocol is invalid, or the two addresses are of different IP
  * families
@@ -32,8 +32,8 @@ export function buildPacket(ends: PacketEnds, snapshot: ClusterSnapshot, node: N
   if (!['', 'tcp', 'udp', 'sctp'].includes(protocol)) {
     throw new ArgumentError(`expected --protocol tcp, udp or sctp, found ${JSON.stringify(ends.protocol)}`)
   }
-  const from = parseConnectionEnd(ends.from, snapshot)
-  const to = parseConnectionEnd(ends.to, snapshot)
+  const from = parseConnectionEnd(ends.from, snapshot, parseConnectionEnd(ends.to, snapshot).ip.family)
+  const to = parseConnectionEnd(ends.to, snapshot, from.ip.family)
   if (from.ip.family !== to.ip.family) {
     throw new ArgumentError(`expected two addresses of one family, found ${from.ip.text} and ${to.ip.text}`)
   }

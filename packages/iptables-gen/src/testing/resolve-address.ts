@@ -7,7 +7,6 @@ import {
   type IpFamily,
   type KubeObject,
   type Problem,
-  parseIp,
   quoteFound,
   type Service,
 } from '@kubewire/kube-model'
@@ -32,21 +31,7 @@ export const serviceReferencePattern: RegExp = /^(?:svc|services?)\//i
 export function resolveTestAddress(text: string, input: TestInput, preferredFamily?: IpFamily): ConnectionEnd {
   // First expand a short name or a workload to a full name such as `service/shop/tea`, and then look up its address.
   const resolved = resolveConnectionEnd(text, input)
-  const end = parseConnectionEnd(resolved.expandedText, resolved.snapshot)
-  if (preferredFamily === undefined || end.ip.family === preferredFamily) return end
-  const ip = addressesOfObject(resolved.expandedText, resolved.snapshot)
-    .map((address) => parseIp(address))
-    .find((candidate) => candidate?.family === preferredFamily)
-  return ip === undefined ? end : { ...end, ip }
-}
-
-/** Returns the addresses of the object with a full name such as `service/shop/tea:80`, and none for any other text. */
-function addressesOfObject(fullName: string, { services, pods, nodes }: ClusterSnapshot): readonly string[] {
-  const [, kind, namespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)/.exec(fullName) ?? []
-  if (kind === 'service') return services.get(name, namespace)?.spec?.clusterIPs ?? []
-  if (kind === 'pod') return (pods.get(name, namespace)?.status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
-  const nodeAddresses = kind === 'node' ? (nodes.get(name)?.status?.addresses ?? []) : []
-  return nodeAddresses.filter(({ type }) => type === 'InternalIP').flatMap(({ address }) => address ?? [])
+  return parseConnectionEnd(resolved.expandedText, resolved.snapshot, preferredFamily)
 }
 
 /** Returns the IP family of a destination's address, or of its primary address if it is a name. */

@@ -3,7 +3,7 @@
 // a snapshot of the cluster's objects.
 
 import { assumedPods } from '../infer/assume-pods.ts'
-import { type Ip, parseIp } from '../ip.ts'
+import { type Ip, type IpFamily, parseIp } from '../ip.ts'
 import { isOneEditAway } from '../nearest-word.ts'
 import { keyOf } from '../objects/meta.ts'
 import type { ServicePort } from '../objects/service.ts'
@@ -23,12 +23,31 @@ export interface ConnectionEnd {
 /**
  * Parses `192.0.2.9`, `192.0.2.9:80`, `[2001:db8::9]:80`, `pod/NAMESPACE/NAME[:PORT]`, `service/NAMESPACE/NAME[:PORT]`
  * or `node/NAME[:PORT]`. A Service's port is given by name or number, and defaults to its first. For short forms such
- * as `svc/tea`, call `resolveConnectionEnd` first.
+ * as `svc/tea`, call `resolveConnectionEnd` first. The name of a dual-stack object gives its address in
+ * `preferredFamily`, or else its primary address.
  *
  * @throws ConnectionEndError if the text has none of these forms, or the snapshot lacks the object, its address or its
  * port
  */
-export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
+export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot, preferredFamily?: IpFamily): ConnectionEnd {
+  const end = parsePrimaryEnd(text, snapshot)
+  if (preferredFamily === undefined || end.ip.family === preferredFamily) return end
+  const ip = addressesOfObject(text, snapshot)
+    .map((address) => parseIp(address))
+    .find((candidate) => candidate?.family === preferredFamily)
+  return ip === undefined ? end : { ...end, ip }
+}
+
+/** Returns the addresses of the object with a name such as `service/shop/tea:80`, and none for any other text. */
+function addressesOfObject(text: string, { services, pods, nodes }: ClusterSnapshot): readonly string[] {
+  const [, kind, namespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)/.exec(text) ?? []
+  if (kind === 'service') return services.get(name, namespace)?.spec?.clusterIPs ?? []
+  if (kind === 'pod') return (pods.get(name, namespace)?.status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
+  const nodeAddresses = kind === 'node' ? (nodes.get(name)?.status?.addresses ?? []) : []
+  return nodeAddresses.filter(({ type }) => type === 'InternalIP').flatMap(({ address }) => address ?? [])
+}
+
+function parsePrimaryEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [, kind = '', rest = ''] = /^(pod|service|node)\/(.+)$/.exec(text) ?? []
   if (kind === 'service') return parseServiceEnd(rest, snapshot)
   if (kind === 'pod') {
