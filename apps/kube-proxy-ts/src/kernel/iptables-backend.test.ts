@@ -82,6 +82,14 @@ it('writes only the difference if the read of a routine full sync is abandoned, 
   expect(await sync(1, true)).toContain('10.244.1.0')
 })
 
+it('rewrites a table whose read is abandoned in fewer transactions than it fills a listed one', async () => {
+  const [listed, unlisted] = [start(), start()]
+  unlisted.iptables.save.mockRejectedValue(new AbandonedReadError('restarted'))
+  await listed.sync(800, true)
+  await unlisted.sync(800, true)
+  expect([listed, unlisted].map(({ iptables }) => iptables.restore.mock.calls.length)).toEqual([2, 1])
+})
+
 it('adds its rule to an existing KUBE-FIREWALL without flushing it, if the table cannot be read', async () => {
   const { iptables, sync } = start()
   iptables.save.mockRejectedValue(new Error('Parsing nftables rule failed'))

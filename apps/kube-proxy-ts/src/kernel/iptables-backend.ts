@@ -39,6 +39,10 @@ const rulesPerChunk = 500
 // Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
 const maxSmallTransactionLength = 65_536
 
+// If nat cannot be listed, a full sync rewrites chains that may be in use, and the kernel then validates the whole table
+// for each transaction. So it uses fewer of them. A much larger one might never fit between two foreign commits.
+const rewriteBatchRules = 10_000
+
 /** Creates the backend. Its first `apply` reads the installed rules from the kernel. */
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
   // The rules in the kernel. They are unknown before the first sync, during a restore, and after a failed one.
@@ -70,7 +74,8 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
     // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
     installed = undefined
     // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
-    const plan = planRestore(before, ruleset, { backend: options.variant })
+    const batching = isFullSync && reader.mayHaveUnknownChains() ? { batchRules: rewriteBatchRules } : {}
+    const plan = planRestore(before, ruleset, { backend: options.variant, ...batching })
     const { steps, deletion } = reader.mayHaveUnknownChains()
       ? separateChainDeletion(plan)
       : { steps: plan, deletion: undefined }
