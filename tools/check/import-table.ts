@@ -49,7 +49,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
     isPure: true,
   },
   'packages/nginx-gen': {
-    groups: ['language', 'read', 'lua', 'generate', 'simulate', 'control', 'stock', 'cases', 'testing'],
+    groups: ['language', 'read', 'lua', 'generate', 'simulate', 'control', 'stock', 'cases', 'testing', 'fixtures'],
     ours: ['kube-model'],
     thirdParty: ['@noble/hashes', 're2js'],
     only: [{ module: 'vitest', below: ['src/testing/'] }],
@@ -59,7 +59,7 @@ export const importTable: Readonly<Record<string, ImportRule>> = {
   'packages/analysis': {
     ours: ['kube-model', 'dns-core', 'iptables-gen', 'nginx-gen'],
     thirdParty: [],
-    only: [{ module: 'vitest', below: ['src/testing/'] }],
+    only: [{ module: 'vitest', below: ['src/fixtures/'] }],
     node: false,
     isPure: true,
   },

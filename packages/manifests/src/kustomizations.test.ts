@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { expect, it } from 'vitest'
+import { withTempRepository } from './fixtures/repository.ts'
 import { buildKustomization, isInside, readKustomization, repositoryRoot, withEdits } from './kustomizations.ts'
-import { withTempRepository } from './testing/repository.ts'
 
 /** The kustomization of a directory that has these files, with paths that count from there. */
 const read = (fields, ...names) =>

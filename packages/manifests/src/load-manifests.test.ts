@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { diff, explain } from '@kubewire/analysis'
 import { describe, expect, it } from 'vitest'
-import { loadManifests } from './index.ts'
 import {
   argoApplication,
   chartFiles as chartOf,
@@ -13,8 +12,9 @@ import {
   remoteHelmRelease as remote,
   service,
   varsConfigMap,
-} from './testing/objects.ts'
-import { withTempRepository } from './testing/repository.ts'
+} from './fixtures/objects.ts'
+import { withTempRepository } from './fixtures/repository.ts'
+import { loadManifests } from './index.ts'
 import { isInstalled } from './workspace.ts'
 
 const hasRenderers = ['helm', 'kubectl'].every(isInstalled)

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
 import { expect, it } from 'vitest'
+import { withTempRepository } from './fixtures/repository.ts'
 import { checkManifestSize, isDirectory, readFileText, readTextsAt, unreadablePathError } from './read-file.ts'
-import { withTempRepository } from './testing/repository.ts'
 
 it('reads a file without its byte order mark', () => {
   expect(withTempRepository({ a: '\uFEFFtea: 茶' }, (root) => readFileText(join(root, 'a')))).toBe('tea: 茶')

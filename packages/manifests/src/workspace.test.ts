@@ -1,7 +1,7 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
-import { withTempRepository } from './testing/repository.ts'
+import { withTempRepository } from './fixtures/repository.ts'
 import { copyInto, createWorkspace } from './workspace.ts'
 
 it('files of one name stay apart, only their owner reads them, and closing removes them', () => {

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { inferMainController } from '../fixtures/main-controller.ts'
+import { ingress } from '../fixtures/objects.ts'
 import { toInput } from '../input/to-input.ts'
-import { inferMainController } from '../testing/main-controller.ts'
-import { ingress } from '../testing/objects.ts'
 
 const objectsOf = (host) => [
   ingress('a', ['/ Prefix a'], {}, { host }),

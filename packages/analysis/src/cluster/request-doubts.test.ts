@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { ingress, object } from '../fixtures/objects.ts'
 import { toInput } from '../input/to-input.ts'
-import { ingress, object } from '../testing/objects.ts'
 import { resolveCluster } from './resolve-cluster.ts'
 
 function findRequestUncertainty({ objects, skipped }, request, isServed) {

@@ -1,7 +1,7 @@
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
+import { ingressNginxConfig, ingressNginxLocation, ingressNginxServer } from '../fixtures/nginx-conf.ts'
 import { toInput } from '../input/to-input.ts'
-import { ingressNginxConfig, ingressNginxLocation, ingressNginxServer } from '../testing/nginx-conf.ts'
 import { compareIngress } from './compare-ingress.ts'
 import { printComparison } from './print-comparison.ts'
 

@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { readManifests } from '../input/read-manifests.ts'
-import { toInput } from '../input/to-input.ts'
-import { summarizeChanges } from '../testing/changes.ts'
+import { summarizeChanges } from '../fixtures/changes.ts'
 import {
   app,
   deployment,
@@ -14,7 +12,9 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../testing/objects.ts'
+} from '../fixtures/objects.ts'
+import { readManifests } from '../input/read-manifests.ts'
+import { toInput } from '../input/to-input.ts'
 import { diffProxy } from './diff.ts'
 import { diff } from './diff-all.ts'
 import { printDiff } from './report/print-diff.ts'

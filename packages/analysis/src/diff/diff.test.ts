@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { readManifests } from '../input/read-manifests.ts'
-import { toInput } from '../input/to-input.ts'
-import { controllerSettings, summarizeChanges } from '../testing/changes.ts'
+import { controllerSettings, summarizeChanges } from '../fixtures/changes.ts'
 import {
   app,
   configMap,
@@ -13,7 +11,9 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../testing/objects.ts'
+} from '../fixtures/objects.ts'
+import { readManifests } from '../input/read-manifests.ts'
+import { toInput } from '../input/to-input.ts'
 import { diffDns, diffProxy } from './diff.ts'
 import { diffIngress } from './diff-ingress.ts'
 

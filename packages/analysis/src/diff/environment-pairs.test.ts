@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { deployment, ingress, manifestText, object, service } from '../fixtures/objects.ts'
 import { readManifests } from '../input/read-manifests.ts'
-import { deployment, ingress, manifestText, object, service } from '../testing/objects.ts'
 import { buildEnvironmentPairs } from './environment-pairs.ts'
 
 const repository = (root, directories) =>

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { endpointSlice, object, service } from '../testing/objects.ts'
+import { endpointSlice, object, service } from '../fixtures/objects.ts'
 import { simulateKubectlApply } from './overlay-objects.ts'
 
 const addresses = { clusterIP: '10.96.4.4', clusterIPs: ['10.96.4.4'], ipFamilies: ['IPv4'] }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { itAnswers } from '../fixtures/it-answers.ts'
+import { app, deployment, manifestText, object, pod, policy, service } from '../fixtures/objects.ts'
+import { outcomeOf } from '../fixtures/outcome.ts'
 import { explain, readManifests } from '../index.ts'
-import { itAnswers } from '../testing/it-answers.ts'
-import { app, deployment, manifestText, object, pod, policy, service } from '../testing/objects.ts'
-import { outcomeOf } from '../testing/outcome.ts'
 
 const base = [deployment('client'), ...app('web')]
 const question = { from: 'deploy/client', to: 'svc/web:80' }

@@ -1,8 +1,18 @@
 // What operators and releases create is not in the files.
 import { expect, it } from 'vitest'
+import {
+  app,
+  deployment,
+  gateway,
+  manifestText,
+  object,
+  peer,
+  policy,
+  route,
+  routeRuleTo,
+} from '../fixtures/objects.ts'
+import { outcomeOf, runningCluster } from '../fixtures/outcome.ts'
 import { explain } from '../index.ts'
-import { app, deployment, gateway, manifestText, object, peer, policy, route, routeRuleTo } from '../testing/objects.ts'
-import { outcomeOf, runningCluster } from '../testing/outcome.ts'
 
 const base = [...app('web'), deployment('client')]
 const inside = { from: 'deploy/default/client', to: 'http://web/' }

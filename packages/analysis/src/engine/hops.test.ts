@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { app, deployment, ingress } from '../fixtures/objects.ts'
 import { toInput } from '../input/to-input.ts'
-import { app, deployment, ingress } from '../testing/objects.ts'
 import { followConnection } from './diagnosis.ts'
 import { createExplainContext } from './explain-context.ts'
 import { failingHop, passingHop, unknownHop } from './hop.ts'

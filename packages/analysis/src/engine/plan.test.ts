@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../testing/it-answers.ts'
-import { pod, policy, service } from '../testing/objects.ts'
+import { itAnswers } from '../fixtures/it-answers.ts'
+import { pod, policy, service } from '../fixtures/objects.ts'
 
 describe('a Pod that NetworkPolicy isolates', () => {
   const denied = 'fails at ingress: NetworkPolicy deny spec.ingress'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { controllerSettings, secret } from '../testing/changes.ts'
+import { controllerSettings, secret } from '../fixtures/changes.ts'
 import {
   app,
   configMap,
@@ -9,7 +9,7 @@ import {
   ingress,
   route,
   routeRuleTo,
-} from '../testing/objects.ts'
+} from '../fixtures/objects.ts'
 import { explain } from './explain.ts'
 import { explainAuth } from './explain-auth.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { app, deployment, ingress, manifestText, policy } from '../fixtures/objects.ts'
+import { outcomeOf } from '../fixtures/outcome.ts'
 import { explain, printDiagnosis, readManifests } from '../index.ts'
-import { app, deployment, ingress, manifestText, policy } from '../testing/objects.ts'
-import { outcomeOf } from '../testing/outcome.ts'
 
 const file = (name, objects, more = {}) => ({
   name: `${name}/all.yaml`,

@@ -1,10 +1,10 @@
 // Error pages, missing Pods, snippets and further entry points must not hide what decides a connection.
 
 import { describe, expect, it } from 'vitest'
+import { controllerSettings, secret } from '../fixtures/changes.ts'
+import { app, configMap, deployment, gateway, ingress, route, routeRuleTo, service } from '../fixtures/objects.ts'
+import { pem } from '../fixtures/pem.ts'
 import { diff } from '../index.ts'
-import { controllerSettings, secret } from '../testing/changes.ts'
-import { app, configMap, deployment, gateway, ingress, route, routeRuleTo, service } from '../testing/objects.ts'
-import { pem } from '../testing/pem.ts'
 import { routedServices } from './current-rules.ts'
 import { explain, explainVerdict } from './explain.ts'
 

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { toInput } from '../input/to-input.ts'
 import {
   app,
   controllerDeployment,
@@ -14,7 +13,8 @@ import {
   routeRuleTo,
   service,
   streamRoute,
-} from '../testing/objects.ts'
+} from '../fixtures/objects.ts'
+import { toInput } from '../input/to-input.ts'
 import { explain } from './explain.ts'
 import { explainAnyPath } from './isolation.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { app, deployment, gateway, ingress, manifestText, peer, policy, route, service } from '../fixtures/objects.ts'
+import { runningCluster } from '../fixtures/outcome.ts'
 import { explain, readManifests } from '../index.ts'
-import { app, deployment, gateway, ingress, manifestText, peer, policy, route, service } from '../testing/objects.ts'
-import { runningCluster } from '../testing/outcome.ts'
 
 const client = deployment('client')
 const ask = (source, to = 'http://web') => explain(source, { from: 'deploy/client', to }, { isComplete: true })

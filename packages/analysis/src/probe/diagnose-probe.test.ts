@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { httpResponseOutput, pod, probeFakeCluster } from '../testing/fake-probe-cluster.ts'
-import { deployment, gateway, ingress, object, policy, route, routeRuleTo, service } from '../testing/objects.ts'
-import { outcomeOf } from '../testing/outcome.ts'
+import { httpResponseOutput, pod, probeFakeCluster } from '../fixtures/fake-probe-cluster.ts'
+import { deployment, gateway, ingress, object, policy, route, routeRuleTo, service } from '../fixtures/objects.ts'
+import { outcomeOf } from '../fixtures/outcome.ts'
 import { printProbeDiagnosis } from './diagnose-probe.ts'
 
 const refused = 'bash: connect: Connection refused'

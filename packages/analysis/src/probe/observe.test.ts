@@ -1,7 +1,7 @@
 // What a probe may and may not do on a production cluster.
 import { describe, expect, it } from 'vitest'
-import { httpResponseOutput, pod, probeFakeCluster, scripts } from '../testing/fake-probe-cluster.ts'
-import { ingress, object } from '../testing/objects.ts'
+import { httpResponseOutput, pod, probeFakeCluster, scripts } from '../fixtures/fake-probe-cluster.ts'
+import { ingress, object } from '../fixtures/objects.ts'
 import { printCommand } from './commands.ts'
 import { printProbeScript } from './print-probe-script.ts'
 import { createProbeSession } from './session.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { deployment, object } from '../fixtures/objects.ts'
 import { toInput } from '../input/to-input.ts'
-import { deployment, object } from '../testing/objects.ts'
 import { resolveFlowScenario } from './flow-scenario.ts'
 
 const labels = { app: 'api' }

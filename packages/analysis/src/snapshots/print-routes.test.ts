@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { app, gateway, ingress, route, routeRuleTo } from '../fixtures/objects.ts'
 import { toInput } from '../input/to-input.ts'
-import { app, gateway, ingress, route, routeRuleTo } from '../testing/objects.ts'
 import { printRoutes } from './print-routes.ts'
 
 const since = (year, one) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: `${year}-01-01T00:00:00Z` } })

@@ -1,9 +1,9 @@
 // What the offline tools say about a controller with --host-ownership or --enable-ssl-passthrough.
 
 import { describe, expect, it } from 'vitest'
+import { itAnswers } from '../fixtures/it-answers.ts'
+import { app, ingress, withMetadata } from '../fixtures/objects.ts'
 import { explainIngress, lint } from '../index.ts'
-import { itAnswers } from '../testing/it-answers.ts'
-import { app, ingress, withMetadata } from '../testing/objects.ts'
 
 describe('with --host-ownership', () => {
   const options = { hostOwnership: true }

@@ -1,8 +1,8 @@
 // A faulty custom plugin must affect only its own queries.
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 import { ByteBudget, definePlugin, pluginKit as dns, emptyReply, queryDns } from '../index.ts'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

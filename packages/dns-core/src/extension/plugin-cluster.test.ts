@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 import { definePlugin, pluginKit as dns, plainPorts, queryDns } from '../index.ts'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
 
 const configMap = (name, data, metadata) => ({
   apiVersion: 'v1',

@@ -3,12 +3,12 @@
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { testServer } from '../fixtures/ask-corefile.ts'
 import { type Query, queryOf } from '../message/query.ts'
 import { addressRecord, type DnsRecord, nameRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { emptyReply, type Reply } from '../message/reply.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
-import { testServer } from '../testing/ask-corefile.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { encodeQuery } from '../wire/encode-query.ts'
 import { encodeReply } from '../wire/writer.ts'

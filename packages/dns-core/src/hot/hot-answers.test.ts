@@ -3,10 +3,10 @@
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { testServer } from '../fixtures/ask-corefile.ts'
 import { type Query, queryOf } from '../message/query.ts'
 import { rcodeName, typeNumber } from '../message/record-types.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
-import { testServer } from '../testing/ask-corefile.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { encodeQuery } from '../wire/encode-query.ts'
 import { printRecord } from '../zone/print-record.ts'

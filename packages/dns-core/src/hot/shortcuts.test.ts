@@ -3,12 +3,12 @@
 
 import { endpointSlice, namespace, pod, service } from '@kubewire/kube-model/testing'
 import { afterEach, describe, expect, it } from 'vitest'
+import { testServer } from '../fixtures/ask-corefile.ts'
 import { queryOf } from '../message/query.ts'
 import { addressRecord, nameRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { emptyReply } from '../message/reply.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
-import { testServer } from '../testing/ask-corefile.ts'
 import { readResponse } from '../upstream/exchange-result.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { decodeQuery } from '../wire/decode-query.ts'

@@ -1,6 +1,6 @@
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 
 const corefile = `.:53 {
     k8s_external ext.example {

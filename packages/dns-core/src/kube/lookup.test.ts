@@ -2,7 +2,7 @@
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 
 const ports = [{ name: 'sql', port: 5432, protocol: 'TCP' }]
 const objects = [

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { noSurroundings } from '../corefile/parse.ts'
-import { problemsOf } from '../testing/ask-corefile.ts'
+import { problemsOf } from '../fixtures/ask-corefile.ts'
 import { serverPlans } from './server-plans.ts'
 
 const inside = (line: string): string => `.:53 {\n    kubernetes cluster.local {\n        ${line}\n    }\n}\n`

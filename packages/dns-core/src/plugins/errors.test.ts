@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 
 it('logs consolidated errors as one line, with the pattern as written in the Corefile', async () => {
   const lines: string[] = []

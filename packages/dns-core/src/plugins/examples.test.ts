@@ -1,6 +1,6 @@
 import { namespace, pod, service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 import { pluginExamples, printExample } from './examples.ts'
 import { pluginRegistry } from './registry.ts'
 

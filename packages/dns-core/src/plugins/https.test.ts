@@ -1,7 +1,7 @@
 // Directives that CoreDNS 1.15.0 accepts, and its messages for those that it rejects.
 
 import { describe, expect, it } from 'vitest'
-import { problemsOf } from '../testing/ask-corefile.ts'
+import { problemsOf } from '../fixtures/ask-corefile.ts'
 
 const at = (line: number, text: string): string[] => [`plugin/https: Corefile:${line} - Error during parsing: ${text}`]
 

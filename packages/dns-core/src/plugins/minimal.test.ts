@@ -1,11 +1,11 @@
 // Tests `minimal` on a reply that has its own OPT record, as upstream replies do.
 
 import { expect, it } from 'vitest'
+import { testServer } from '../fixtures/ask-corefile.ts'
 import { queryOf } from '../message/query.ts'
 import { addressRecord } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import { emptyReply } from '../message/reply.ts'
-import { testServer } from '../testing/ask-corefile.ts'
 
 const query = queryOf('a.example.', rrType.A)
 

@@ -1,7 +1,7 @@
 // The directive is validated but has no effect.
 
 import { describe, expect, it } from 'vitest'
-import { problemsOf } from '../testing/ask-corefile.ts'
+import { problemsOf } from '../fixtures/ask-corefile.ts'
 
 describe('multisocket', () => {
   it.each([

@@ -2,9 +2,9 @@
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { expect, it, vi } from 'vitest'
+import { problemsOf, queryServer, testServer } from '../fixtures/ask-corefile.ts'
 import { queryOf } from '../message/query.ts'
 import { emptyReply, extendedError } from '../message/reply.ts'
-import { problemsOf, queryServer, testServer } from '../testing/ask-corefile.ts'
 import { parseUpstream } from './forward/forward-config.ts'
 
 it('skips a rewrite rule whose metadata label is empty', async () => {

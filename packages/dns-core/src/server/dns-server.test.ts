@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { Plugin } from '../chain/plugin.ts'
 import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
 import type { MetricsPort } from '../chain/ports.ts'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 import { createDnsServer } from './dns-server.ts'
 import { plainPorts } from './plain-ports.ts'
 

@@ -4,8 +4,8 @@
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { testServer } from '../fixtures/ask-corefile.ts'
 import { queryOf } from '../message/query.ts'
-import { testServer } from '../testing/ask-corefile.ts'
 import { decodeMessage } from './decode-message.ts'
 import { decodeQuery } from './decode-query.ts'
 import { encodeQuery } from './encode-query.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { queryServer, testServer } from '../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
 
 const queryRootZone = (record: string, query: string): Promise<string> => {
   const files = { '/etc/db': `@ 60 SOA ns admin 1 2 3 4 5\n${record}\n` }

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { collectWithFakePrograms } from '../testing/fake-programs.ts'
-import { argoApplication, chartFiles, helmRelease, service } from '../testing/objects.ts'
-import { withTempRepository } from '../testing/repository.ts'
+import { collectWithFakePrograms } from '../fixtures/fake-programs.ts'
+import { argoApplication, chartFiles, helmRelease, service } from '../fixtures/objects.ts'
+import { withTempRepository } from '../fixtures/repository.ts'
 import { collectManifests } from './find-files.ts'
 
 const idsOf = ({ files }) => files.map(({ id }) => id)

@@ -2,7 +2,6 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { InputError } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
-import { loadManifests } from '../load-manifests.ts'
 import {
   argoApplication,
   fluxKustomization,
@@ -10,8 +9,9 @@ import {
   remoteHelmRelease,
   service,
   varsConfigMap,
-} from '../testing/objects.ts'
-import { withTempRepository } from '../testing/repository.ts'
+} from '../fixtures/objects.ts'
+import { withTempRepository } from '../fixtures/repository.ts'
+import { loadManifests } from '../load-manifests.ts'
 import { isInstalled } from '../workspace.ts'
 import { loadFiles } from './load-files.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { service } from '../testing/objects.ts'
-import { withTempRepository } from '../testing/repository.ts'
+import { service } from '../fixtures/objects.ts'
+import { withTempRepository } from '../fixtures/repository.ts'
 import { withTargetedPatches } from './targeted-patches.ts'
 
 const inShop = { ...service('b.c'), metadata: { name: 'b.c', namespace: 'shop' } }

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { withTempRepository } from '../testing/repository.ts'
+import { withTempRepository } from '../fixtures/repository.ts'
 import { findGeneratorSources } from './generator-sources.ts'
 
 const sourcesOf = (files) =>

@@ -1,6 +1,6 @@
 // Which parts of a repository are rendered, in which order, and what is said about the others.
 import { describe, expect, it } from 'vitest'
-import { collectWithFakePrograms } from '../testing/fake-programs.ts'
+import { collectWithFakePrograms } from '../fixtures/fake-programs.ts'
 import {
   argoApplication,
   chartFiles,
@@ -10,7 +10,7 @@ import {
   remoteHelmRelease,
   service,
   varsConfigMap,
-} from '../testing/objects.ts'
+} from '../fixtures/objects.ts'
 
 /** A directory with a Service of its name, and a kustomization that lists it before `more`. */
 const kustomized = (directory, ...more) => ({

@@ -1,6 +1,6 @@
 // What one release deploys.
 import { describe, expect, it } from 'vitest'
-import { collectWithFakePrograms } from '../testing/fake-programs.ts'
+import { collectWithFakePrograms } from '../fixtures/fake-programs.ts'
 import {
   argoApplication,
   chartFiles,
@@ -9,7 +9,7 @@ import {
   object,
   remoteHelmRelease,
   service,
-} from '../testing/objects.ts'
+} from '../fixtures/objects.ts'
 
 const plain = { 'apps/a.yaml': service('a'), 'apps/b.yaml': service('b'), 'apps/more/c.yaml': service('c') }
 const source = (type, name, spec) => object(`source.toolkit.fluxcd.io/v1 ${type}`, name, spec)

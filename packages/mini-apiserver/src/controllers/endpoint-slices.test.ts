@@ -1,6 +1,6 @@
 import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { describe, expect, it, vi } from 'vitest'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 import { runEndpointSliceController } from './endpoint-slices.ts'
 import { runNamespaceController } from './namespaces.ts'
 

@@ -1,6 +1,6 @@
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { describe, expect, it } from 'vitest'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 import { runGarbageCollector } from './garbage.ts'
 
 const path = '/api/v1/namespaces/default/configmaps'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 import { runNamespaceController } from './namespaces.ts'
 
 const path = '/api/v1/namespaces/shop'

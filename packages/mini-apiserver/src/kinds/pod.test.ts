@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { applyDirectly } from '../direct-access.ts'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 
 const path = '/api/v1/namespaces/default/pods'
 const pod = {

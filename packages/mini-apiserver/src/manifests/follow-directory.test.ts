@@ -1,6 +1,6 @@
 import type { Problem } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 import { createCachingParser } from './follow-directory.ts'
 import { parseManifestFile } from './manifest-set.ts'
 import { createManifestReconciler } from './reconcile-manifests.ts'

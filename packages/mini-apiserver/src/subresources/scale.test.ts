@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { applyDirectly } from '../direct-access.ts'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 
 test('reads and writes the Scale of a custom resource at the paths of its CRD', async () => {
   const { state, sendRequest } = createTestServer()

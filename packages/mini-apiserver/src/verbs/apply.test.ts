@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 import { printPath } from './apply-conflicts.ts'
 
 const type = 'application/apply-patch+yaml'

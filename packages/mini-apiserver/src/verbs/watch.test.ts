@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createTestServer } from '../testing/in-process.ts'
+import { createTestServer } from '../fixtures/in-process.ts'
 
 const path = '/api/v1/namespaces/default/configmaps'
 const write = (name: string, data = '1') => ({ metadata: { name }, data: { k: data } })

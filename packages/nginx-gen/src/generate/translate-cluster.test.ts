@@ -1,10 +1,10 @@
 import { type Ingress, type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { configMap, secret } from '../fixtures/objects.ts'
+import { pem } from '../fixtures/pem.ts'
 import { printConfig } from '../language/syntax/print.ts'
 import { describeRequests } from '../testing/describe-requests.ts'
-import { configMap, secret } from '../testing/objects.ts'
-import { pem } from '../testing/pem.ts'
 import { renderConfig } from './nginx-conf/render.ts'
 import { translateCluster } from './translate-cluster.ts'
 

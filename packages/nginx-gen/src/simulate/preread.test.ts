@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { renderShop } from '../testing/shop.ts'
+import { renderShop } from '../fixtures/shop.ts'
 import { simulateRequest } from './run.ts'
 
 const passing = { 'ssl-passthrough': 'true', 'allowlist-source-range': '10.0.0.0/8' }

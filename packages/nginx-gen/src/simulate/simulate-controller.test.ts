@@ -1,7 +1,7 @@
 import { ingress } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
+import { renderShop, type ShopOptions } from '../fixtures/shop.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
-import { renderShop, type ShopOptions } from '../testing/shop.ts'
 import { explainRequest } from './explain.ts'
 import { effectiveArgument } from './host-block.ts'
 import type { SimulatedRequest } from './request.ts'

@@ -1,9 +1,9 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
+import { configMap, secret } from '../fixtures/objects.ts'
+import { pem } from '../fixtures/pem.ts'
 import { checkConfig, generateNginx, parseConfig, simulateRequest, translateIngresses } from '../index.ts'
-import { configMap, secret } from '../testing/objects.ts'
-import { pem } from '../testing/pem.ts'
 
 const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }]
 

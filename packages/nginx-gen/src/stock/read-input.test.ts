@@ -2,9 +2,9 @@
 
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { secret } from '../fixtures/objects.ts'
+import { pem } from '../fixtures/pem.ts'
 import { generateNginx, parseConfig, simulateRequest } from '../index.ts'
-import { secret } from '../testing/objects.ts'
-import { pem } from '../testing/pem.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io'
 const office = { 'whitelist-source-range': '198.51.100.0/24' }

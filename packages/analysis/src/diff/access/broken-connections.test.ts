@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { app, deployment, ingress, object } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { app, deployment, ingress, object } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 import { printDiff } from '../report/print-diff.ts'
 import { brokenConnectionEntries } from './broken-connections.ts'

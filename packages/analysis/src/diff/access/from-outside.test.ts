@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { summarizeChanges } from '../../testing/changes.ts'
+import { summarizeChanges } from '../../fixtures/changes.ts'
 import {
   configMap,
   deployment,
@@ -10,7 +10,7 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 import { diff } from '../diff-all.ts'
 
 const compare = (before, after) => diff([before].flat(), [after].flat())

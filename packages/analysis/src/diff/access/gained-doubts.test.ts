@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { secret } from '../../testing/changes.ts'
+import { secret } from '../../fixtures/changes.ts'
 import {
   app,
   controllerDeployment,
@@ -11,7 +11,7 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 import { diff } from '../diff-all.ts'
 
 function fails(before, after) {

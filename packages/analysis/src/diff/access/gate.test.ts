@@ -1,8 +1,7 @@
 // One weakening at a time, and what the gate makes of it.
 import { describe, expect, it } from 'vitest'
 import { explain } from '../../explain/explain.ts'
-import { printObjectRef } from '../../input/environments.ts'
-import { controllerSettings, secret } from '../../testing/changes.ts'
+import { controllerSettings, secret } from '../../fixtures/changes.ts'
 import {
   app,
   configMap,
@@ -17,7 +16,8 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import { diff } from '../diff-all.ts'
 import { printDiff } from '../report/print-diff.ts'
 

@@ -1,7 +1,7 @@
 // Each expected entry is what release 0.2.0 gives for the same objects.
 
 import { expect, it } from 'vitest'
-import { app, configMap, gateway, ingress, route, routeRuleTo, service } from '../../testing/objects.ts'
+import { app, configMap, gateway, ingress, route, routeRuleTo, service } from '../../fixtures/objects.ts'
 import { diff } from '../diff-all.ts'
 
 const lost = (before, after) => diff([...app('web'), ...before], [...app('web'), ...after]).lostProtections

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { deployment, object, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { deployment, object, service } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 
 const api = 'gateway.networking.k8s.io/v1'

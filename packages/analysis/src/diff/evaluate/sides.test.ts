@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { controllerSettings, secret } from '../../fixtures/changes.ts'
+import { configMap, gateway, ingress, object, route, routeRuleTo, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { controllerSettings, secret } from '../../testing/changes.ts'
-import { configMap, gateway, ingress, object, route, routeRuleTo, service } from '../../testing/objects.ts'
 import { prepareDiffSides } from './sides.ts'
 
 const sidesOf = (before, after = [], isConversion = true, options = {}) =>

@@ -1,6 +1,6 @@
 import { assumedPods } from '@kubewire/kube-model/infer'
 import { expect, it } from 'vitest'
-import { app, deployment, ingress, service } from '../../testing/objects.ts'
+import { app, deployment, ingress, service } from '../../fixtures/objects.ts'
 import { diff } from '../diff-all.ts'
 
 /** Two workloads whose first Pods have the same assumed address, in the order in which they get it. */

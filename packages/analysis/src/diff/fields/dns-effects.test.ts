@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { summarizeChanges } from '../../fixtures/changes.ts'
+import { configMap, endpointSlice, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { summarizeChanges } from '../../testing/changes.ts'
-import { configMap, endpointSlice, service } from '../../testing/objects.ts'
 import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, corefile) =>

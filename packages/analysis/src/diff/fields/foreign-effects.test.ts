@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
+import { controllerSettings, secret, summarizeChanges } from '../../fixtures/changes.ts'
+import { inferMainController } from '../../fixtures/main-controller.ts'
+import { configMap, ingress } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
-import { inferMainController } from '../../testing/main-controller.ts'
-import { configMap, ingress } from '../../testing/objects.ts'
 import { diffEffects } from '../report/effect.ts'
 import { effectsOutsideModel } from './foreign-effects.ts'
 

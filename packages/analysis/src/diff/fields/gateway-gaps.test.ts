@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest'
-import { toInput } from '../../input/to-input.ts'
-import { controllerSettings } from '../../testing/changes.ts'
+import { controllerSettings } from '../../fixtures/changes.ts'
 import {
   configMap,
   endpointSlice,
@@ -10,7 +9,8 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
+import { toInput } from '../../input/to-input.ts'
 import { prepareDiffSides } from '../evaluate/sides.ts'
 import { gatewayErrorEffects } from './gateway-errors.ts'
 import { describeMigrationLimits, describeUnservedRoutes } from './gateway-gaps.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { summarizeChanges } from '../../fixtures/changes.ts'
+import { ingress, object, route, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { summarizeChanges } from '../../testing/changes.ts'
-import { ingress, object, route, service } from '../../testing/objects.ts'
 import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, plugins = 'errors\nk8s_gateway example.org') =>

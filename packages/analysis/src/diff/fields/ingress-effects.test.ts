@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { summarizeChanges } from '../../fixtures/changes.ts'
+import { inferMainController } from '../../fixtures/main-controller.ts'
+import { endpointSlice, ingress, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { summarizeChanges } from '../../testing/changes.ts'
-import { inferMainController } from '../../testing/main-controller.ts'
-import { endpointSlice, ingress, service } from '../../testing/objects.ts'
 import { ingressChanges } from './ingress-effects.ts'
 
 const served = (name, ...addresses) => [service(name), endpointSlice(name, addresses)]

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
+import { controllerSettings, secret, summarizeChanges } from '../../fixtures/changes.ts'
+import { inferMainController } from '../../fixtures/main-controller.ts'
+import { configMap, endpointSlice, ingress, service } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
 import { toInput } from '../../input/to-input.ts'
-import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
-import { inferMainController } from '../../testing/main-controller.ts'
-import { configMap, endpointSlice, ingress, service } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
 import { diffEffects } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
 

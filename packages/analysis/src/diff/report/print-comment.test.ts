@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { app, deployment, ingress, service } from '../../testing/objects.ts'
+import { app, deployment, ingress, service } from '../../fixtures/objects.ts'
 import { diff } from '../diff-all.ts'
 import { printPullRequestComment } from './print-comment.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { configMap, deployment } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { configMap, deployment } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 
 function compare(key, text, harmlessValues = []) {

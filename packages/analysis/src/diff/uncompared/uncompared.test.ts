@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { configMap, deployment, gateway, ingress, object, policy, route, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { configMap, deployment, gateway, ingress, object, policy, route, service } from '../../testing/objects.ts'
 import { findUncomparedChanges } from './uncompared.ts'
 
 const inputOf = (objects, more = {}) => ({ ...toInput([objects].flat()), ...more })

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { explainAuth } from '../../explain/explain-auth.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, ingress, object, service } from '../../fixtures/objects.ts'
 import { lint } from '../../lint/lint.ts'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, ingress, object, service } from '../../testing/objects.ts'
 
 const sso = service('sso/proxy', { ports: [{ port: 80, targetPort: 4180 }] })
 const full = 'proxy.sso.svc.cluster.local'

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   configMap,
@@ -11,7 +11,7 @@ import {
   routeRuleTo,
   service,
   withMetadata,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 
 const site = route('x', [routeRuleTo('web')])
 const base = [...app('web'), gateway('edge'), site]

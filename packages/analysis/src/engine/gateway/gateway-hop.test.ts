@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   configMap,
@@ -15,7 +15,7 @@ import {
   service,
   streamRoute,
   withMetadata,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 
 const base = [deployment('client'), ...app('a'), ...app('b')]
 const question = { to: 'http://shop.test/', isComplete: true }

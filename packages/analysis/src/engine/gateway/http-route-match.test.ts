@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, gateway, route, routeRuleTo } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, gateway, route, routeRuleTo } from '../../fixtures/objects.ts'
 
 const apps = [...app('a'), ...app('b')]
 const question = { to: 'http://shop.test/', isComplete: true }

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, gateway, gatewayClass, object, route, routeRuleTo, service } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, gateway, gatewayClass, object, route, routeRuleTo, service } from '../../fixtures/objects.ts'
 
 const apps = [...app('a'), ...app('b'), ...app('c')]
 const question = { to: 'http://shop.test/', isComplete: true }

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, gateway, object, service, streamRoute } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, gateway, object, service, streamRoute } from '../../fixtures/objects.ts'
 
 const tls = { name: 'tls', protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } }
 const edge = (secure = tls, status = undefined) =>

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { explain } from '../../index.ts'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   configMap,
@@ -12,7 +11,8 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
+import { explain } from '../../index.ts'
 
 const apps = [...app('a'), ...app('b')]
 const question = { to: 'http://shop.test/', isComplete: true }

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, ingress } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, ingress } from '../../fixtures/objects.ts'
 
 const site = (paths, annotations = {}, more = {}, name = 'x') =>
   ingress(name, paths, annotations, { ingressClassName: 'haproxy', ...more })

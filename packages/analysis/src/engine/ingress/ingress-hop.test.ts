@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   controllerDeployment,
@@ -8,7 +8,7 @@ import {
   ingressClass,
   policy,
   withLoadBalancerStatus,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 
 const question = { to: 'http://shop.test/', isComplete: true }
 const site = (ingressClassName, annotations = {}, more = {}, name = 'x') =>

@@ -1,7 +1,7 @@
 // What the Ingress specification says, for the nginx simulation and for other controllers.
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, ingress } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, ingress } from '../../fixtures/objects.ts'
 
 const apps = [...app('a'), ...app('b'), ...app('c')]
 const defaultBackend = { service: { name: 'c', port: { number: 80 } } }

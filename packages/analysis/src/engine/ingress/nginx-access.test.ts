@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, configMap, ingress, object, policy } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, configMap, ingress, object, policy } from '../../fixtures/objects.ts'
 
 const question = { to: 'http://shop.test/', isComplete: true }
 const site = (annotations = {}, backend = 'a') => ingress('x', [`/ Prefix ${backend}`], annotations)

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, configMap, controllerDeployment, ingress } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, configMap, controllerDeployment, ingress } from '../../fixtures/objects.ts'
 
 const release = (image, ...args) =>
   controllerDeployment('ingress-nginx', {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { ingress, manifestText } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { ingress, manifestText } from '../../testing/objects.ts'
 import { createServedPathLister } from './served-paths.ts'
 
 const tea = ['/tea Prefix tea']

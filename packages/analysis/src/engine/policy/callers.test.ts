@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { app, deployment, endpointSlice, object, peer, pod, policy, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { app, deployment, endpointSlice, object, peer, pod, policy, service } from '../../testing/objects.ts'
 import { createServiceCallersLookup } from './callers.ts'
 
 const workloads = [...app('shop/api'), ...['shop/web', 'shop/job', 'ops/a', 'ops/b'].map((key) => deployment(key))]

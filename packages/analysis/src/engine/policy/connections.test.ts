@@ -1,8 +1,8 @@
 // The matrix of connections is a shortcut, so it is compared with `explain`.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { deployment, endpointSlice, peer, pod, policy, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { deployment, endpointSlice, peer, pod, policy, service } from '../../testing/objects.ts'
 import { peerOf, printPeer } from '../clients/peers.ts'
 import { followConnection } from '../diagnosis.ts'
 import { createExplainContext } from '../explain-context.ts'

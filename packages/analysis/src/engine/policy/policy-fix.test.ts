@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, deployment, ingress, peer, pod, policy, service } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, deployment, ingress, peer, pod, policy, service } from '../../fixtures/objects.ts'
 
 const base = [...app('web'), deployment('client')]
 const question = { from: 'deploy/client', to: 'svc/web:80', isComplete: true }

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, deployment, node, object, peer, policy } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, deployment, node, object, peer, policy } from '../../fixtures/objects.ts'
 
 const base = [...app('web'), deployment('client')]
 const question = { from: 'deploy/client', to: 'svc/web:80' }

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { explain } from '../../index.ts'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   controllerDeployment,
@@ -18,7 +17,8 @@ import {
   streamRoute,
   withLoadBalancerStatus,
   withMetadata,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
+import { explain } from '../../index.ts'
 
 const base = [deployment('client'), ...app('web')]
 const from = 'deploy/client'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { deployment, endpointSlice, pod, service, withMetadata } from '../../fixtures/objects.ts'
 import { lint } from '../../index.ts'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { deployment, endpointSlice, pod, service, withMetadata } from '../../testing/objects.ts'
 import { describeUnreadyPod } from './pod-state.ts'
 
 const base = [pod('client', '10.1.0.2'), service('web')]

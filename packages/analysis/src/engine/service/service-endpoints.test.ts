@@ -1,5 +1,5 @@
-import { itAnswers } from '../../testing/it-answers.ts'
-import { deployment, endpointSlice, node, pod, policy, service } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { deployment, endpointSlice, node, pod, policy, service } from '../../fixtures/objects.ts'
 
 const ready = (...addresses) => endpointSlice('web', addresses)
 const ofPod = (name, namespace) => ({ addresses: ['192.0.2.5'], targetRef: { kind: 'Pod', name, namespace } })

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   controllerDeployment,
@@ -13,7 +13,7 @@ import {
   policy,
   service,
   withLoadBalancerStatus,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 
 const base = [deployment('client'), ...app('web')]
 const from = 'deploy/client'

@@ -1,6 +1,14 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { deployment, endpointSlice, node, pod, policy, service, withLoadBalancerStatus } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import {
+  deployment,
+  endpointSlice,
+  node,
+  pod,
+  policy,
+  service,
+  withLoadBalancerStatus,
+} from '../../fixtures/objects.ts'
 
 const nodes = [node('one', '192.168.0.1'), node('two', '192.168.0.2')]
 const on = (nodeName, name, address) => pod(name, address, { spec: { nodeName } })

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
-import { app, gateway, ingress, route, service, streamRoute } from '../../testing/objects.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
+import { app, gateway, ingress, route, service, streamRoute } from '../../fixtures/objects.ts'
 
 const question = { to: 'http://shop.test', isComplete: true }
 const ports = (...list) => service('web', { ports: list })

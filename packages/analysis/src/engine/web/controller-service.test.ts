@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   configMap,
@@ -13,7 +13,7 @@ import {
   routeRuleTo,
   service,
   streamRoute,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 import { parseConnectionTarget } from '../read-question.ts'
 import { buildWebRequest } from './controller-service.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   gateway,
@@ -10,7 +10,7 @@ import {
   routeRuleTo,
   streamRoute,
   withLoadBalancerStatus,
-} from '../../testing/objects.ts'
+} from '../../fixtures/objects.ts'
 import { parseConnectionTarget } from '../read-question.ts'
 
 const byHeader = { to: 'https://203.0.113.7/', headers: ['Host: shop.test'], isComplete: true }

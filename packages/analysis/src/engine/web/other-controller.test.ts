@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { inferMainController } from '../../fixtures/main-controller.ts'
+import { app, gateway, ingress, route, routeRuleTo, streamRoute } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { inferMainController } from '../../testing/main-controller.ts'
-import { app, gateway, ingress, route, routeRuleTo, streamRoute } from '../../testing/objects.ts'
 import { explainOtherController } from './other-controller.ts'
 
 const site = (ingressClassName, host = 'shop.test') =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { app, gateway, ingress, object, route, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { app, gateway, ingress, object, route, service } from '../../testing/objects.ts'
 import { createExplainContext } from '../explain-context.ts'
 import { parseConnectionTarget } from '../read-question.ts'
 import { buildWebRequest } from './controller-service.ts'

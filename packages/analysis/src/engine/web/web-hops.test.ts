@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { explain } from '../../index.ts'
-import { itAnswers } from '../../testing/it-answers.ts'
+import { itAnswers } from '../../fixtures/it-answers.ts'
 import {
   app,
   controllerDeployment,
@@ -15,8 +14,9 @@ import {
   route,
   routeRuleTo,
   service,
-} from '../../testing/objects.ts'
-import { runningCluster } from '../../testing/outcome.ts'
+} from '../../fixtures/objects.ts'
+import { runningCluster } from '../../fixtures/outcome.ts'
+import { explain } from '../../index.ts'
 
 const base = [deployment('client'), ...app('web')]
 const question = { to: 'http://shop.test', isComplete: true }

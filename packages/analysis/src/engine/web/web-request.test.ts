@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { deployment, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
-import { deployment, service } from '../../testing/objects.ts'
 import { createExplainContext } from '../explain-context.ts'
 import { findFrontingServices, isHttp } from './web-request.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { controllerSettings } from '../../testing/changes.ts'
-import { ingress } from '../../testing/objects.ts'
+import { controllerSettings } from '../../fixtures/changes.ts'
+import { ingress } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 const annotated = (name, annotations) => ingress(name, ['/ Prefix tea'], annotations, { host: `${name}.example` })

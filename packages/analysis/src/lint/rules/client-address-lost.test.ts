@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { controllerSettings } from '../../testing/changes.ts'
-import { controllerDeployment, controllerService, ingress } from '../../testing/objects.ts'
+import { controllerSettings } from '../../fixtures/changes.ts'
+import { controllerDeployment, controllerService, ingress } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 const office = { 'allowlist-source-range': '10.0.0.0/8' }

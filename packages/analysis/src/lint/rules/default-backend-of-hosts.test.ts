@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ingress } from '../../testing/objects.ts'
+import { ingress } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 const defaultBackend = { service: { name: 'rest', port: { number: 80 } } }

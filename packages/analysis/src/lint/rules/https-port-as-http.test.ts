@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ingress, service } from '../../testing/objects.ts'
+import { ingress, service } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 const ports = [

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { app, deployment } from '../../fixtures/objects.ts'
 import { lint } from '../../index.ts'
-import { app, deployment } from '../../testing/objects.ts'
 
 it.each([
   ['api.example.org', true],

@@ -1,5 +1,5 @@
 import { expect, it, test } from 'vitest'
-import { deployment, object, peer, policy } from '../../testing/objects.ts'
+import { deployment, object, peer, policy } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 const dnsPods = { podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }

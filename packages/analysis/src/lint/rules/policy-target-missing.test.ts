@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { object, route, routeRuleTo } from '../../testing/objects.ts'
+import { object, route, routeRuleTo } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 it.each([

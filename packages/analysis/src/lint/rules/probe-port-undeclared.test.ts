@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { explain } from '../../explain/explain.ts'
-import { deployment, service } from '../../testing/objects.ts'
+import { deployment, service } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 const probed = (port, probe = 'readinessProbe') => deployment('web', { container: { [probe]: { httpGet: { port } } } })

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ingress, manifestText } from '../../testing/objects.ts'
+import { ingress, manifestText } from '../../fixtures/objects.ts'
 import { lint } from '../lint.ts'
 
 const made = (name, day, paths, annotations) => {

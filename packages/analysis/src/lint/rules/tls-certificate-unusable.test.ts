@@ -1,6 +1,6 @@
 import { readCertificate } from '@kubewire/nginx-gen'
 import { expect, it } from 'vitest'
-import { pem } from '../../testing/pem.ts'
+import { pem } from '../../fixtures/pem.ts'
 import { lint } from '../lint.ts'
 
 const leaf = `${pem.certificate.trim()}\n`

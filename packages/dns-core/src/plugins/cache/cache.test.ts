@@ -3,11 +3,11 @@
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { queryServer, type TestFixture, testServer } from '../../fixtures/ask-corefile.ts'
 import { queryOf } from '../../message/query.ts'
 import { addressRecord, type DnsRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply, type Reply } from '../../message/reply.ts'
-import { queryServer, type TestFixture, testServer } from '../../testing/ask-corefile.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
 
 const soa = (minimum: number): DnsRecord => ({

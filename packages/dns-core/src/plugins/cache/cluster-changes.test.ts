@@ -2,9 +2,9 @@
 
 import { namespace, pod, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { addressRecord } from '../../message/record.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 import { isKubernetes } from '../kubernetes/kubernetes.ts'
 
 const corefile = `.:53 {

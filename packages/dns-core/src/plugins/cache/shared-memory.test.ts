@@ -2,10 +2,10 @@
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { CacheMemory } from '../../limits/cache-memory.ts'
 import { emptyReply } from '../../message/reply.ts'
 import { plainPorts } from '../../server/plain-ports.ts'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 /** An entry takes between 300 and 400 bytes, so the limit holds between 100 and 133. */
 const limitBytes = 40_000

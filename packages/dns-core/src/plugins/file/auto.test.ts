@@ -1,7 +1,7 @@
 // Tests that zones are added and removed with the files of a directory.
 
 import { describe, expect, it } from 'vitest'
-import { problemsOf, queryServer, testServer } from '../../testing/ask-corefile.ts'
+import { problemsOf, queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 
 const zone = (address: string, serial = 1): string =>
   `@ 60 IN SOA ns admin ${serial} 2 3 4 5\n@ 60 IN NS ns\na 60 IN A ${address}\n`

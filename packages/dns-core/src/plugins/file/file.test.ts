@@ -1,7 +1,7 @@
 // Tests when a zone file prevents startup, and how changes to it are reloaded.
 
 import { describe, expect, it } from 'vitest'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 
 const soa = '@ 60 IN SOA ns admin 1 2 3 4 5\n'
 const startErrors = (lines: string, files: { readonly [path: string]: string }): readonly (string | undefined)[] =>

@@ -1,8 +1,8 @@
 // Tests when, and to whom, `transfer` sends NOTIFY for the zones of `file` and `auto`.
 
 import { describe, expect, it, vi } from 'vitest'
+import { testServer } from '../../fixtures/ask-corefile.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { testServer } from '../../testing/ask-corefile.ts'
 
 const zone = (serial, address = '192.0.2.1') => `@ 60 SOA ns admin ${serial} 2 3 4 5\na 60 A ${address}\n`
 const acknowledged = { kind: 'reply', reply: emptyReply }

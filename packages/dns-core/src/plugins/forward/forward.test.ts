@@ -2,10 +2,10 @@
 
 import { expect, it, vi } from 'vitest'
 import type { Ports } from '../../chain/ports.ts'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { ByteBudget } from '../../limits/memory-limits.ts'
 import type { Query } from '../../message/query.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 const corefile = '. {\nforward . 192.0.2.53\n}'
 const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }

@@ -2,9 +2,9 @@
 
 import { namespace, service } from '@kubewire/kube-model/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { ByteBudget } from '../../limits/memory-limits.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -1,8 +1,8 @@
 // Tests how many attempts a query makes once health checks have judged its upstreams.
 
 import { expect, it, vi } from 'vitest'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 import { readResponse } from '../../upstream/exchange-result.ts'
 
 const timeout = () => ({ kind: 'error', error: 'i/o timeout', isTimeout: true, wasCached: false })

@@ -2,9 +2,9 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { testServer } from '../../fixtures/ask-corefile.ts'
 import { queryOf } from '../../message/query.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { testServer } from '../../testing/ask-corefile.ts'
 import { readResponse } from '../../upstream/exchange-result.ts'
 import { decodeMessage } from '../../wire/decode-message.ts'
 import { scanResponse } from '../../wire/scan-response.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 
 const corefile = `. {
   hosts hostsfile {

@@ -2,8 +2,8 @@
 
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { problemsOf, queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { definePlugin, pluginKit, queryDns } from '../../index.ts'
-import { problemsOf, queryServer, testServer } from '../../testing/ask-corefile.ts'
 import { dnsOf } from '../../testing/dns-of.ts'
 
 const object = (apiVersion, kind, name, spec, status, metadata) => ({

@@ -7,8 +7,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { pluginKit as dns } from '../../extension/plugin-kit.ts'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { rcode } from '../../message/record-types.ts'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
 
 const object = (name, spec, ingress) => ({
   metadata: { name, namespace: 'shop' },

@@ -1,7 +1,7 @@
 // Tests which address the weights put first, and which weight files are rejected.
 
 import { describe, expect, it } from 'vitest'
-import { queryServer, testServer } from '../../testing/ask-corefile.ts'
+import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 
 const lines = 'loadbalance weighted weights\nhosts {\n192.0.2.1 a.example\n192.0.2.2 a.example\n192.0.2.3 a.example\n}'
 const weights = '# two of three\na.example\n192.0.2.1 3\n192.0.2.2 6\n'

@@ -1,9 +1,9 @@
 // Tests the logged fields of queries that a later plugin rewrote, and of internal lookups.
 
 import { describe, expect, it } from 'vitest'
+import { testServer } from '../../fixtures/ask-corefile.ts'
 import { queryOf } from '../../message/query.ts'
 import { rrType } from '../../message/record-types.ts'
-import { testServer } from '../../testing/ask-corefile.ts'
 import { decodeQuery } from '../../wire/decode-query.ts'
 import { encodeQuery } from '../../wire/encode-query.ts'
 

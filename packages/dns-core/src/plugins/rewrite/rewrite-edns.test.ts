@@ -1,10 +1,10 @@
 // Tests the EDNS options that rewrite rules put into queries, as the next plugin sees them.
 
 import { describe, expect, it } from 'vitest'
+import { problemsOf, queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { type Query, queryOf } from '../../message/query.ts'
 import { rrType } from '../../message/record-types.ts'
 import { emptyReply } from '../../message/reply.ts'
-import { problemsOf, queryServer, testServer } from '../../testing/ask-corefile.ts'
 import { encodeReply } from '../../wire/writer.ts'
 
 const client4 = { address: '192.0.2.77', port: 4660 }

@@ -1,8 +1,7 @@
 import { expect, it } from 'vitest'
-import { raw } from '../../language/syntax/node.ts'
-import { configMap } from '../../testing/objects.ts'
-import { desiredNginxState, problemsOf } from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap } from '../../fixtures/objects.ts'
+import { desiredNginxState, problemsOf } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   gatewayBaseObjects,
@@ -11,7 +10,8 @@ import {
   simpleIngress,
   teaServiceObjects,
   withDefaultBackend,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
+import { raw } from '../../language/syntax/node.ts'
 
 const ewma = { 'load-balance': 'ewma' }
 const at = (name, creationMinute, annotations = {}) => simpleIngress(name, annotations, { creationMinute })

@@ -1,8 +1,8 @@
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { configMap } from '../../testing/objects.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap } from '../../fixtures/objects.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   gateway,
   gatewayBaseObjects,
@@ -11,7 +11,7 @@ import {
   settingsConfigMap,
   simpleIngress,
   withDefaultBackend,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 
 const names = ['tea', 'sorry', 'vault']
 const ports = (port) => ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, ...port }))

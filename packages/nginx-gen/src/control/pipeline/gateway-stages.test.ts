@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { parseRulesEntry } from '../../generate/routing/gateway-entries/gateway-entry-json.ts'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { acceptPipelineOutput, desiredNginxState, problemsOf } from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { acceptPipelineOutput, desiredNginxState, problemsOf } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   backendTlsPolicy,
@@ -12,7 +11,8 @@ import {
   httpRoute,
   settingsConfigMap,
   simpleIngress,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
+import { parseRulesEntry } from '../../generate/routing/gateway-entries/gateway-entry-json.ts'
 import { allDynamicData, unpushedDataChange } from '../sync/pending.ts'
 
 const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }

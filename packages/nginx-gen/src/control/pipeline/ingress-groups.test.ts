@@ -1,9 +1,9 @@
 import { keyOf, snapshotOf } from '@kubewire/kube-model'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { simpleIngress } from '../../fixtures/sync-objects.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
 import { translateBase } from '../../read/translate/model-parts.ts'
-import { simpleIngress } from '../../testing/sync-objects.ts'
 import { IngressGroups } from './ingress-groups.ts'
 
 const { ingressReader } = translateBase(snapshotOf([]), defaultExtendedOptions, {})

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
-import { desiredNginxState, routingTableHosts } from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { desiredNginxState, routingTableHosts } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   settingsConfigMap,
   simpleIngress,
   snippetSettings,
   teaServiceObjects,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 
 const named = (host, annotations = {}, more = {}) =>
   simpleIngress(host.replace('*', 'any') || 'all', annotations, { host, ...more })

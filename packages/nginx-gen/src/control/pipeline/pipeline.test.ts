@@ -1,15 +1,15 @@
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import { ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
 import {
   acceptPipelineOutput,
   desiredNginxState,
   incrementalAndFullOutputs,
   problemsOf,
-} from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+} from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   backendTlsPolicy,
@@ -23,7 +23,7 @@ import {
   teaServiceObjects,
   withDefaultBackend,
   withNginxClass,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 
 const gone = (object) => ({ gone: object })
 const milk = backend('shop/milk', '10.20.3.6')

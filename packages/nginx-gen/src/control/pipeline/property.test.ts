@@ -4,10 +4,10 @@ import { keyOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { incrementalAndFullOutputs } from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { incrementalAndFullOutputs } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   gateway,
@@ -17,8 +17,8 @@ import {
   settingsConfigMap,
   simpleIngress,
   teaServiceObjects,
-} from '../../testing/sync-objects.ts'
-import { crashKinds, SyncSimulation } from '../../testing/sync-simulation.ts'
+} from '../../fixtures/sync-objects.ts'
+import { crashKinds, SyncSimulation } from '../../fixtures/sync-simulation.ts'
 import { planGatewayStatuses } from '../status/gateway-status.ts'
 import { allDynamicData } from '../sync/pending.ts'
 

@@ -1,8 +1,8 @@
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { configMap } from '../../testing/objects.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { gateway, gatewayBaseObjects, gatewayObject } from '../../testing/sync-objects.ts'
+import { configMap } from '../../fixtures/objects.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
+import { gateway, gatewayBaseObjects, gatewayObject } from '../../fixtures/sync-objects.ts'
 
 const options = { tcpServices: 'shop/tcp', sslPassthrough: false, host: { addresses: [], hasResolver: true } }
 const exposed = configMap('shop/tcp', { 9000: 'shop/tea:80' })

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { buildIngressClaimant } from '../../read/claims/claims.ts'
-import { secret } from '../../testing/objects.ts'
-import { acceptPipelineOutput, describeRouteFor, desiredNginxState, problemsOf } from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { acceptPipelineOutput, describeRouteFor, desiredNginxState, problemsOf } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   httpRoute,
   ingressClass,
@@ -12,7 +11,8 @@ import {
   withBaseObjects,
   withDefaultBackend,
   withNginxClass,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
+import { buildIngressClaimant } from '../../read/claims/claims.ts'
 
 const guarded = { 'allowlist-source-range': '192.0.2.0/24' }
 const invalid = { 'limit-rps': 'many' }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
 import { defaultControllerOptions } from '../../read/flags/controller-options.ts'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
 import { collectionOf } from './collection-of.ts'
 import { withLastGoodKeyPairs } from './last-good-pairs.ts'
 

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { raw } from '../../language/syntax/node.ts'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { describeRouteFor, routingTableHosts } from '../../testing/sync-checks.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { describeRouteFor, routingTableHosts } from '../../fixtures/sync-checks.ts'
 import {
   backendTlsPolicy,
   gateway,
@@ -11,8 +10,9 @@ import {
   simpleIngress,
   snippetSettings,
   withBaseObjects,
-} from '../../testing/sync-objects.ts'
-import { SyncSimulation } from '../../testing/sync-simulation.ts'
+} from '../../fixtures/sync-objects.ts'
+import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
+import { raw } from '../../language/syntax/node.ts'
 import { Graph } from '../graph/graph.ts'
 import { Quarantine } from './quarantine.ts'
 

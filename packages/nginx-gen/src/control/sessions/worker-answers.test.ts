@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { configMap } from '../../testing/objects.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap } from '../../fixtures/objects.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   gatewayBaseObjects,
@@ -9,7 +9,7 @@ import {
   httpRoute,
   settingsConfigMap,
   simpleIngress,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 import { WorkerQueryHandler } from './worker-answers.ts'
 import { decodeWorkerQuery } from './worker-query.ts'
 

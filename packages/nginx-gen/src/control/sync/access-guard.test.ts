@@ -2,11 +2,10 @@
 // nginx.
 
 import { expect, it } from 'vitest'
-import { candidateRoutes } from '../../generate/routing/table/path-index.ts'
-import { FailingMachine } from '../../testing/failing-machine.ts'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { describeRouteFor } from '../../testing/sync-checks.ts'
+import { FailingMachine } from '../../fixtures/failing-machine.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { describeRouteFor } from '../../fixtures/sync-checks.ts'
 import {
   gateway,
   httpRoute,
@@ -14,7 +13,8 @@ import {
   simpleIngress,
   snippetSettings,
   withBaseObjects,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
+import { candidateRoutes } from '../../generate/routing/table/path-index.ts'
 
 const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const external = { 'auth-url': 'http://auth.example.org/' }

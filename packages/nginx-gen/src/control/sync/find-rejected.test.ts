@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest'
-import { nginxRejectedMarker } from '../../read/config-map/setting-problems.ts'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { acceptPipelineOutput } from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { acceptPipelineOutput } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backendTlsPolicy,
   httpRoute,
@@ -11,8 +10,9 @@ import {
   simpleIngress,
   snippetSettings,
   withBaseObjects,
-} from '../../testing/sync-objects.ts'
-import { fakeNginxTest } from '../../testing/sync-simulation.ts'
+} from '../../fixtures/sync-objects.ts'
+import { fakeNginxTest } from '../../fixtures/sync-simulation.ts'
+import { nginxRejectedMarker } from '../../read/config-map/setting-problems.ts'
 import { findEntriesToQuarantine } from './find-rejected.ts'
 
 const slow = (name) => simpleIngress(name, { 'proxy-next-upstream-timeout': '13' })

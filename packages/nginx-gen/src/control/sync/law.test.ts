@@ -3,15 +3,15 @@
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { FailingMachine, outageKinds } from '../../testing/failing-machine.ts'
-import { secret } from '../../testing/objects.ts'
+import { FailingMachine, outageKinds } from '../../fixtures/failing-machine.ts'
+import { secret } from '../../fixtures/objects.ts'
 import {
   backend,
   settingsConfigMap,
   simpleIngress,
   snippetSettings,
   teaServiceObjects,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 
 it('keeps serving through three random outages, reports failed reloads, and catches up within a minute', async () => {
   const kept = { ...snippetSettings, 'use-proxy-protocol': 'true', 'block-cidrs': '198.51.100.0/24' }

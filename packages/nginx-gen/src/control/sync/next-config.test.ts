@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { settingsConfigMap, simpleIngress, teaServiceObjects, withBaseObjects } from '../../testing/sync-objects.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
+import { settingsConfigMap, simpleIngress, teaServiceObjects, withBaseObjects } from '../../fixtures/sync-objects.ts'
 import { NextConfig } from './next-config.ts'
 
 const timeout = (seconds, name = 'a') => simpleIngress(name, { 'proxy-next-upstream-timeout': String(seconds) })

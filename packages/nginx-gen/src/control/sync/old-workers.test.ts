@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { renderShop } from '../../testing/shop.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 import { oldWorkerBudgetBytes, shutdownLimitMs, workersToStop } from './old-workers.ts'
 
 const limited = { limitBytes: 500, machineBytes: 1600, controllerBytes: 100, nginxBytes: 50 }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { acceptPipelineOutput } from '../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { acceptPipelineOutput } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   gatewayBaseObjects,
@@ -10,7 +10,7 @@ import {
   settingsConfigMap,
   simpleIngress,
   withBaseObjects,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 import { captureCheckpoint } from './checkpoint.ts'
 import { changedCertificates, preparePreReloadChange, reasonsToReload } from './pending.ts'
 

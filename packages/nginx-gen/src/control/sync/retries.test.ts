@@ -1,16 +1,16 @@
 // Tests how an outage of the machine affects the quarantine, and how a quarantine ends.
 
 import { expect, it } from 'vitest'
-import { FailingMachine } from '../../testing/failing-machine.ts'
-import { secret } from '../../testing/objects.ts'
-import { describeRouteFor } from '../../testing/sync-checks.ts'
+import { FailingMachine } from '../../fixtures/failing-machine.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { describeRouteFor } from '../../fixtures/sync-checks.ts'
 import {
   backend,
   settingsConfigMap,
   simpleIngress,
   snippetSettings,
   teaServiceObjects,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 
 const timeout = (name, seconds) => simpleIngress(name, { 'proxy-next-upstream-timeout': String(seconds) })
 const snippet = 'location /assets { proxy_pass http://assets.example.test; }'

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backendTlsPolicy,
   httpRoute,
   settingsConfigMap,
   simpleIngress,
   withBaseObjects,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 import { SubsetRenderer } from './subset-renderer.ts'
 
 const block = (name, options = {}) => simpleIngress(name, { 'ssl-ciphers': 'HIGH' }, options)

@@ -1,8 +1,8 @@
 import { service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { describeRouteFor, routingTableHosts } from '../../testing/sync-checks.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { describeRouteFor, routingTableHosts } from '../../fixtures/sync-checks.ts'
 import {
   backend,
   gateway,
@@ -12,8 +12,8 @@ import {
   simpleIngress,
   teaServiceObjects,
   withBaseObjects,
-} from '../../testing/sync-objects.ts'
-import { SyncSimulation } from '../../testing/sync-simulation.ts'
+} from '../../fixtures/sync-objects.ts'
+import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
 import { allDynamicData } from './pending.ts'
 
 const started = (...objects) => new SyncSimulation(withBaseObjects(objects)).runUntilIdle()

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 import { directive, raw } from '../../language/syntax/node.ts'
 import { at, inHttp, inServer } from '../../read/model/placed-output.ts'
-import { locationLines, renderShop } from '../../testing/shop.ts'
 import { applyTransform } from './apply-transform.ts'
 
 function withTransform(annotations, level, added) {

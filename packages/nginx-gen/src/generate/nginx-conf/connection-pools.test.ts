@@ -1,9 +1,9 @@
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { checkConfigFacts } from '../../cases/config-facts.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { generateNginx } from '../../stock/generate-nginx.ts'
-import { renderShop } from '../../testing/shop.ts'
 
 function site(name, to, annotations, host = `${name}.example`) {
   const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: to, port: { number: 80 } } } }]

@@ -3,8 +3,8 @@
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { configMap, secret } from '../../testing/objects.ts'
-import { locationLines, renderShop, type ShopOptions } from '../../testing/shop.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { locationLines, renderShop, type ShopOptions } from '../../fixtures/shop.ts'
 
 /**
  * The Ingress is rejected (`refused`), its paths answer 503 (`denied`), or the attack text does not become a directive

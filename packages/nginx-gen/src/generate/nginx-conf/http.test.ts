@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { renderShop } from '../../testing/shop.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 
 it.each([
   [undefined, false],

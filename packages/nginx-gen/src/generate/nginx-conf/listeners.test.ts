@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { renderShop, serverLines } from '../../testing/shop.ts'
+import { renderShop, serverLines } from '../../fixtures/shop.ts'
 
 it.each([
   ['1.25.0', 'listen 443 ssl http2'],

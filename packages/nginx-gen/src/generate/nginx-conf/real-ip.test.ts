@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { locationLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 import { rangeContains } from '../../simulate/address.ts'
-import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
 
 const forwarded = { 'use-forwarded-headers': 'true', 'proxy-real-ip-cidr': '10.0.0.0/8' }
 const both = { ...forwarded, 'use-proxy-protocol': 'true' }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { renderShop } from '../../testing/shop.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 
 describe('worker_connections', () => {
   const rows: readonly (readonly [string, { readonly [key: string]: string }, number | undefined, number])[] = [

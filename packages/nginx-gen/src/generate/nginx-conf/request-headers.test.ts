@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { configMap } from '../../testing/objects.ts'
-import { renderShop } from '../../testing/shop.ts'
+import { configMap } from '../../fixtures/objects.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 
 it('a header in proxy-set-headers replaces the default header of the same name, ignoring case', () => {
   const objects = [configMap('shop/up', { 'x-forwarded-proto': 'https', 'X-More': 'a' })]

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
+import { settingsConfigMap, simpleIngress, snippetSettings, teaServiceObjects } from '../../fixtures/sync-objects.ts'
 import { addressListToken } from '../../read/protections/session-tokens.ts'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { settingsConfigMap, simpleIngress, snippetSettings, teaServiceObjects } from '../../testing/sync-objects.ts'
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
 const secrets = [secret('shop/users', { auth: 'ann:hash' }), secret('shop/ca', { 'ca.crt': pem.certificate })]

@@ -1,9 +1,9 @@
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { locationLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 import { describeRequests } from '../../testing/describe-requests.ts'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
 import { renderConfig } from './render.ts'
 
 const options = { balancing: 'static' } as const

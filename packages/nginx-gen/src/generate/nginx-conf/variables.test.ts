@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 /** Returns the `map` block that defines a variable, on one line. */
 function mapOf(name: string, configMap: { readonly [key: string]: string }): string {

@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import { allDynamicData } from '../../control/sync/pending.ts'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { SimulatedCluster } from '../../testing/sync-cluster.ts'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   gateway,
@@ -12,7 +12,7 @@ import {
   gatewayObject,
   httpRoute,
   simpleIngress,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
 import { matchGateway } from './gateway-entries/gateway-match.ts'
 
 const host = 'pay.own.example'

@@ -1,15 +1,15 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
-import { printConfig } from '../../language/syntax/print.ts'
-import { dynamicRoutingLua } from '../../simulate/model-lua.ts'
-import { simulateRequest } from '../../simulate/run.ts'
 import {
   backend,
   settingsConfigMap,
   simpleIngress,
   snippetSettings,
   teaServiceObjects,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
+import { printConfig } from '../../language/syntax/print.ts'
+import { dynamicRoutingLua } from '../../simulate/model-lua.ts'
+import { simulateRequest } from '../../simulate/run.ts'
 import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 import { lookupIn } from './table/table.ts'

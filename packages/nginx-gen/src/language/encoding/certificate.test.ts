@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { pem } from '../../testing/pem.ts'
+import { pem } from '../../fixtures/pem.ts'
 import { coversHost, readCertificate } from './certificate.ts'
 import { keyMatches } from './embedded-key.ts'
 

@@ -1,6 +1,6 @@
 import * as crypto from 'node:crypto'
 import { expect, it } from 'vitest'
-import { pem } from '../../testing/pem.ts'
+import { pem } from '../../fixtures/pem.ts'
 import { keyMatches } from './embedded-key.ts'
 import { createKeyMatcher } from './key-matcher.ts'
 

@@ -3,7 +3,7 @@
 import * as crypto from 'node:crypto'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { pem } from '../../testing/pem.ts'
+import { pem } from '../../fixtures/pem.ts'
 import { createKeyMatcher } from './key-matcher.ts'
 import { checkKeyPair } from './key-material.ts'
 import { securityLevelIn } from './security-level.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { renderShop } from '../../fixtures/shop.ts'
 import { imageModsecurity } from '../../read/flags/image-modules.ts'
 import { simulateRequest } from '../../simulate/run.ts'
-import { renderShop } from '../../testing/shop.ts'
 import { whyCrsVariablesIgnored } from './core-rules.ts'
 
 const setting = (name: string) => `SecAction "id:900000,phase:1,pass,nolog,setvar:${name}=2"`

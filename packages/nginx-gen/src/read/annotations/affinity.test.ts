@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { renderShop } from '../../testing/shop.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 
 /** Returns the cookie affinity of the test backend under these annotations. */
 function affinity(annotations: { readonly [name: string]: string }) {

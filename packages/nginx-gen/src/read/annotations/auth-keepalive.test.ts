@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 const kept = { 'auth-url': 'http://auth.example:9000/check?a=b', 'auth-keepalive': '7' }
 const configMap = { 'use-http2': 'false' }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { renderShop } from '../../testing/shop.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 
 /** Returns the backend of the test Ingress. */
 function backend(test: Parameters<typeof renderShop>[0]) {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { secret } from '../../testing/objects.ts'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 const objects = [
   secret('shop/file', { auth: 'ada:$apr1$x\n' }),

@@ -1,7 +1,7 @@
 import { emptySnapshot } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { renderShop } from '../../testing/shop.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 import { defaultSettings } from '../config-map/parse.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultExtendedOptions } from '../model/extended-options.ts'

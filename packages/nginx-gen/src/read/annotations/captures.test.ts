@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
+import { configMap } from '../../fixtures/objects.ts'
+import { renderShop } from '../../fixtures/shop.ts'
+import { simpleIngress } from '../../fixtures/sync-objects.ts'
 import { modelLua } from '../../simulate/model-lua.ts'
 import { simulateRequest } from '../../simulate/run.ts'
-import { configMap } from '../../testing/objects.ts'
-import { renderShop } from '../../testing/shop.ts'
-import { simpleIngress } from '../../testing/sync-objects.ts'
 import { generatedGroupName, withGeneratedGroupNames } from './captures.ts'
 
 const ours = generatedGroupName('n')

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { locationLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 
 const objects = [secret('shop/ca', { 'ca.crt': pem.certificate }), secret('shop/none', { 'tls.crt': 'x' })]
 const wanted = { 'auth-tls-secret': 'shop/ca' }

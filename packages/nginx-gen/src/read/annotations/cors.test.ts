@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 import { describeRequests } from '../../testing/describe-requests.ts'
-import { locationLines, renderShop } from '../../testing/shop.ts'
 
 const listed = renderShop({
   annotations: { 'enable-cors': 'true', 'cors-allow-origin': 'https://a.example, https://*.b.example:8443' },

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { configMap } from '../../testing/objects.ts'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { configMap } from '../../fixtures/objects.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 const objects = [
   configMap('shop/good', { 'X-Team': 'tea $ and more' }),

@@ -1,6 +1,6 @@
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 const errorPages = [service('shop/sorry'), endpointSlice('shop/sorry', ['10.244.1.9'])]
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { locationLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 
 const configMap = { 'custom-http-errors': '404,503' }
 const signin = { 'auth-url': 'http://sso.example/check', 'auth-signin': 'https://sso.example/in' }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { configMap } from '../../fixtures/objects.ts'
+import { locationLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 import { hostOfUrl } from '../../language/values/values.ts'
-import { configMap } from '../../testing/objects.ts'
-import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
 
 const auth = { 'auth-url': 'http://auth.example/check' }
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { renderShop } from '../../testing/shop.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 import { annotationLimits } from './limits.ts'
 import { annotations } from './registry.ts'
 

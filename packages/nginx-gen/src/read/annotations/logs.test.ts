@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 describe('the logging of a location', () => {
   it('writes the access log unless enable-access-log is false', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { locationLines, renderShop, type ShopOptions } from '../../fixtures/shop.ts'
 import { renderRouted } from '../../generate/routing/render-routed.ts'
-import { locationLines, renderShop, type ShopOptions } from '../../testing/shop.ts'
 
 const modules = {
   brotli: true,

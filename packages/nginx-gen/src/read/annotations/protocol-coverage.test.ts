@@ -2,10 +2,10 @@
 // changes. Subrequests for authentication, mirrors and error pages always use HTTP, so their locations are skipped.
 
 import { expect, it } from 'vitest'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 import { plainTree } from '../../language/syntax/plain.ts'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { renderShop } from '../../testing/shop.ts'
 import { settings } from '../config-map/registry.ts'
 import { featureOf } from '../model/annotation.ts'
 import { settingRows } from './protocol-table.ts'

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
+import { secret } from '../../fixtures/objects.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 import { raw } from '../../language/syntax/node.ts'
 import { simulateRequest } from '../../simulate/run.ts'
-import { secret } from '../../testing/objects.ts'
-import { locationLines, renderShop } from '../../testing/shop.ts'
 import { at } from '../model/placed-output.ts'
 
 const raised = { 'proxy-buffer-size': '16k', 'proxy-read-timeout': '300' }

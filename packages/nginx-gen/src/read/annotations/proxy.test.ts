@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 describe('proxy-* annotations', () => {
   const rows: readonly (readonly [string, string, string, string])[] = [

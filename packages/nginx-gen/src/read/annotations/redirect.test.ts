@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 describe('redirects', () => {
   const rows: readonly (readonly [string, { readonly [name: string]: string }, string])[] = [

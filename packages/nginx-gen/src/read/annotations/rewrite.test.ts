@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { locationLines, locationOpeningLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 import { describeRequests } from '../../testing/describe-requests.ts'
-import { locationLines, locationOpeningLines, renderShop, serverLines } from '../../testing/shop.ts'
 
 const captured = renderShop({
   path: '/something(/|$)(.*)',

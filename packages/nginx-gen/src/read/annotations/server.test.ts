@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
+import { locationLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 
 describe('annotations of a whole host', () => {
   it('server-alias adds names to server_name, sorted and without duplicates', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
+import { locationLines, renderShop, serverLines } from '../../fixtures/shop.ts'
 
 const open = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 

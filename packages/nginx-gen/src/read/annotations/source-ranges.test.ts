@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 /** Returns the access directives of the location, in order. */
 function rules(options: Parameters<typeof renderShop>[0]): readonly string[] {

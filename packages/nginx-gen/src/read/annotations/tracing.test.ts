@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { locationLines, renderShop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../fixtures/shop.ts'
 
 const on = { 'enable-opentelemetry': 'true' }
 const distrust = { 'opentelemetry-trust-incoming-span': 'false' }

@@ -1,6 +1,6 @@
 import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { renderShop, serverLines } from '../../testing/shop.ts'
+import { renderShop, serverLines } from '../../fixtures/shop.ts'
 
 const annotations = { 'from-to-www-redirect': 'true' }
 

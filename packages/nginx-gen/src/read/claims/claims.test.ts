@@ -1,6 +1,6 @@
 import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { simpleIngress } from '../../testing/sync-objects.ts'
+import { simpleIngress } from '../../fixtures/sync-objects.ts'
 import { listHostClaims } from './claims.ts'
 import {
   aliasPatterns,

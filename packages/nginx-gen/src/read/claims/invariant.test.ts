@@ -5,6 +5,18 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { extensionRef } from '@kubewire/kube-model/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { configMap, secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { simulatedOptions } from '../../fixtures/sync-cluster.ts'
+import {
+  backend,
+  gateway,
+  gatewayBaseObjects,
+  gatewayObject,
+  httpRoute,
+  settingsConfigMap,
+  simpleIngress,
+} from '../../fixtures/sync-objects.ts'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
 import { renderRouted } from '../../generate/routing/render-routed.ts'
 import { lookupIn } from '../../generate/routing/table/table.ts'
@@ -15,18 +27,6 @@ import { simulateGateway } from '../../simulate/gateway.ts'
 import { dynamicRoutingLua, modelLua } from '../../simulate/model-lua.ts'
 import { simulateSource } from '../../simulate/run.ts'
 import { httpDirectives, sourceTree } from '../../simulate/source-tree.ts'
-import { configMap, secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import {
-  backend,
-  gateway,
-  gatewayBaseObjects,
-  gatewayObject,
-  httpRoute,
-  settingsConfigMap,
-  simpleIngress,
-} from '../../testing/sync-objects.ts'
 import { annotations } from '../annotations/registry.ts'
 
 const pair = { 'tls.crt': pem.certificate, 'tls.key': pem.key, 'ca.crt': pem.certificate }

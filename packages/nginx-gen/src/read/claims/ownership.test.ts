@@ -2,9 +2,9 @@ import { printProblem, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
+import { simulatedOptions } from '../../fixtures/sync-cluster.ts'
+import { gateway, gatewayBaseObjects, httpRoute, simpleIngress } from '../../fixtures/sync-objects.ts'
 import { readHostClaimants, translateCluster } from '../../generate/translate-cluster.ts'
-import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { gateway, gatewayBaseObjects, httpRoute, simpleIngress } from '../../testing/sync-objects.ts'
 import { decideHostOwnership, whyHostClaimsRejected } from './ownership.ts'
 
 const options = { ...simulatedOptions, hostOwnership: true }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { configMap } from '../../testing/objects.ts'
-import { renderShop } from '../../testing/shop.ts'
+import { configMap } from '../../fixtures/objects.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 
 const modules = {
   brotli: false,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { renderShop } from '../../testing/shop.ts'
+import { renderShop } from '../../fixtures/shop.ts'
 import { isUntestedNginx } from './nginx-version.ts'
 
 const withSnippets = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }

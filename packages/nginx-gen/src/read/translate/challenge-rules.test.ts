@@ -1,13 +1,9 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { renderConfig } from '../../generate/nginx-conf/render.ts'
-import { translateCluster } from '../../generate/translate-cluster.ts'
-import { checkConfig } from '../../language/syntax/check.ts'
-import { simulateController } from '../../simulate/simulate-controller.ts'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { incrementalAndFullOutputs } from '../../testing/sync-checks.ts'
-import { SimulatedCluster, simulatedOptions } from '../../testing/sync-cluster.ts'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { incrementalAndFullOutputs } from '../../fixtures/sync-checks.ts'
+import { SimulatedCluster, simulatedOptions } from '../../fixtures/sync-cluster.ts'
 import {
   backend,
   gatewayBaseObjects,
@@ -16,7 +12,11 @@ import {
   simpleIngress,
   snippetSettings,
   withDefaultBackend,
-} from '../../testing/sync-objects.ts'
+} from '../../fixtures/sync-objects.ts'
+import { renderConfig } from '../../generate/nginx-conf/render.ts'
+import { translateCluster } from '../../generate/translate-cluster.ts'
+import { checkConfig } from '../../language/syntax/check.ts'
+import { simulateController } from '../../simulate/simulate-controller.ts'
 
 const host = 'www.shop.test'
 const token = '/.well-known/acme-challenge/a_B-9'

@@ -1,13 +1,13 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { simulatedOptions } from '../../fixtures/sync-cluster.ts'
+import { gatewayBaseObjects, settingsConfigMap, simpleIngress } from '../../fixtures/sync-objects.ts'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
 import { renderRouted } from '../../generate/routing/render-routed.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
 import { simulateRequest } from '../../simulate/run.ts'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { gatewayBaseObjects, settingsConfigMap, simpleIngress } from '../../testing/sync-objects.ts'
 
 const translated = (objects, options = {}) =>
   translateCluster(snapshotOf([...gatewayBaseObjects, ...objects]), { ...simulatedOptions, ...options })

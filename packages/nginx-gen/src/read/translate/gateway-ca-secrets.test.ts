@@ -1,10 +1,10 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
+import { secret } from '../../fixtures/objects.ts'
+import { pem } from '../../fixtures/pem.ts'
+import { simulatedOptions } from '../../fixtures/sync-cluster.ts'
+import { gateway, gatewayBaseObjects, gatewayObject, httpRoute } from '../../fixtures/sync-objects.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
-import { secret } from '../../testing/objects.ts'
-import { pem } from '../../testing/pem.ts'
-import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { gateway, gatewayBaseObjects, gatewayObject, httpRoute } from '../../testing/sync-objects.ts'
 
 const pair = { 'tls.crt': pem.certificate, 'tls.key': pem.key }
 const caSecret = (key, data = { ...pair, 'ca.crt': pem.certificate }) => {

@@ -1,10 +1,10 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
+import { simulatedOptions } from '../../fixtures/sync-cluster.ts'
+import { gatewayBaseObjects, httpRoute, simpleIngress } from '../../fixtures/sync-objects.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
 import { findServerForHost } from '../../simulate/find-server.ts'
-import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { gatewayBaseObjects, httpRoute, simpleIngress } from '../../testing/sync-objects.ts'
 
 const host = 'a.example.org'
 const backendOf = (name) => ({ service: { name, port: { number: 80 } } })

@@ -1,10 +1,10 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
+import { simulatedOptions } from '../../../fixtures/sync-cluster.ts'
+import { gatewayBaseObjects, httpRoute, settingsConfigMap, simpleIngress } from '../../../fixtures/sync-objects.ts'
 import { checkConfig } from '../../../language/syntax/check.ts'
 import { printConfig } from '../../../language/syntax/print.ts'
 import { simulateGateway } from '../../../simulate/gateway.ts'
-import { simulatedOptions } from '../../../testing/sync-cluster.ts'
-import { gatewayBaseObjects, httpRoute, settingsConfigMap, simpleIngress } from '../../../testing/sync-objects.ts'
 import { translateCluster } from '../../translate-cluster.ts'
 import { renderRouted } from '../render-routed.ts'
 

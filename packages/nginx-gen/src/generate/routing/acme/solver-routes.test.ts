@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { incrementalAndFullOutputs } from '../../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../../fixtures/sync-cluster.ts'
+import { gateway, gatewayBaseObjects, httpRoute, simpleIngress } from '../../../fixtures/sync-objects.ts'
 import { simulateGateway } from '../../../simulate/gateway.ts'
-import { incrementalAndFullOutputs } from '../../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../../testing/sync-cluster.ts'
-import { gateway, gatewayBaseObjects, httpRoute, simpleIngress } from '../../../testing/sync-objects.ts'
 
 const host = 'a.example.org'
 const token = '/.well-known/acme-challenge/a_B-9'

@@ -1,8 +1,8 @@
 import { printProblem } from '@kubewire/kube-model'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { SimulatedCluster, simulatedOptions } from '../../../testing/sync-cluster.ts'
-import { gateway, gatewayBaseObjects, httpRoute } from '../../../testing/sync-objects.ts'
+import { SimulatedCluster, simulatedOptions } from '../../../fixtures/sync-cluster.ts'
+import { gateway, gatewayBaseObjects, httpRoute } from '../../../fixtures/sync-objects.ts'
 import { translateCluster } from '../../translate-cluster.ts'
 import { duplicateRouteReason, findDuplicateRoutes } from './duplicate-routes.ts'
 

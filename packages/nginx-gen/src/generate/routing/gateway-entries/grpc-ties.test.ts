@@ -1,11 +1,11 @@
 import { printRef } from '@kubewire/kube-model'
 import { extensionRef } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
+import { configMap } from '../../../fixtures/objects.ts'
+import { incrementalAndFullOutputs } from '../../../fixtures/sync-checks.ts'
+import { SimulatedCluster } from '../../../fixtures/sync-cluster.ts'
+import { backend, gatewayBaseObjects, httpRoute } from '../../../fixtures/sync-objects.ts'
 import { simulateGateway } from '../../../simulate/gateway.ts'
-import { configMap } from '../../../testing/objects.ts'
-import { incrementalAndFullOutputs } from '../../../testing/sync-checks.ts'
-import { SimulatedCluster } from '../../../testing/sync-cluster.ts'
-import { backend, gatewayBaseObjects, httpRoute } from '../../../testing/sync-objects.ts'
 
 const backendRefs = [{ name: 'tea', port: 80 }]
 const route = (key, host, rule = {}) => httpRoute(key, { hostnames: [host], rules: [{ backendRefs, ...rule }] })

@@ -10,11 +10,11 @@ import {
 } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { protectionsOf } from '../../../control/gateway/protections.ts'
+import { configMap, secret } from '../../../fixtures/objects.ts'
+import { pem } from '../../../fixtures/pem.ts'
 import { checkConfig } from '../../../language/syntax/check.ts'
 import { printConfig } from '../../../language/syntax/print.ts'
 import { simulateGateway } from '../../../simulate/gateway.ts'
-import { configMap, secret } from '../../../testing/objects.ts'
-import { pem } from '../../../testing/pem.ts'
 import { translateCluster } from '../../translate-cluster.ts'
 import { renderRouted } from '../render-routed.ts'
 

@@ -1,8 +1,8 @@
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { configMap, secret } from '../../../testing/objects.ts'
-import { pem } from '../../../testing/pem.ts'
+import { configMap, secret } from '../../../fixtures/objects.ts'
+import { pem } from '../../../fixtures/pem.ts'
 import { translateCluster } from '../../translate-cluster.ts'
 import { renderRouted } from '../render-routed.ts'
 
