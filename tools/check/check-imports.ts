@@ -166,9 +166,9 @@ function ownInference(path: string, source: string): readonly string[] {
 const impure =
   /\b(?:Date\.now\(|new Date\(\)|performance\.now\(|Math\.random\(|set(?:Timeout|Interval|Immediate)\(|console\.|process\.)/g
 
-/** Calls that pure packages take as arguments instead. */
+/** Calls that pure packages take as arguments instead. The scripts in nginx-gen's `lua/` run in nginx. */
 function impureCalls(path: string, source: string): readonly string[] {
-  if (!importTable[ownerOf(path)]?.isPure || /\.test(-d)?\.ts$/.test(path)) return []
+  if (!importTable[ownerOf(path)]?.isPure || /\.test(-d)?\.ts$|\/nginx-gen\/src\/lua\//.test(path)) return []
   return blankComments(source)
     .split('\n')
     .flatMap((line, at) => [...line.matchAll(impure)].map(([call]) => `${path}:${at + 1}: pure code calls ${call}`))

@@ -42,6 +42,7 @@ export { readHostClaimants, translateCluster } from './generate/translate-cluste
 export { defaultSecurityLevel, securityLevelIn } from './language/encoding/security-level.ts'
 export { coreRulesDifferenceFor } from './language/values/core-rules.ts'
 export { bytesOf } from './language/values/values.ts'
+export { streamScript } from './lua/stream-router.ts'
 export { evaluateAddressLists } from './read/annotations/address-lists.ts'
 export { substituteBackendPrefix } from './read/annotations/default-backend.ts'
 export { type HeaderCell, headerRows, type SettingCell, settingRows } from './read/annotations/protocol-table.ts'

@@ -6,10 +6,10 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'
+import { streamScript } from '@kubewire/nginx-gen/internal'
 import { decode, encode } from 'dns-packet'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createStreamFiles } from './stream-files.ts'
-import { streamScript } from './stream-script.ts'
 
 function load(random) {
   const files = { ...fs, openSync: vi.fn(fs.openSync), closeSync: vi.fn(fs.closeSync) }
