@@ -1,5 +1,4 @@
 // The interface that every file in commands/ implements: a usage line, flags, and a function that runs the command.
-// run-cli.ts parses the command line and calls it.
 
 import type { FlagTable, FlagValues } from '@kubewire/daemon-kit'
 import type { ExitCode } from './exit-code.ts'

@@ -1,6 +1,5 @@
-// Selects the manifest objects that a list or watch covers, by resource, namespace, labels and fields. Called from
-// manifest-source.ts. Objects are matched to a resource by kind and API group; the version is ignored except in the
-// core group.
+// Selects the manifest objects that a list or watch covers, by resource, namespace, labels and fields. Objects are
+// matched to a resource by kind and API group; the version is ignored except in the core group.
 
 import type { Resource, Scope } from '@kubewire/informer'
 import { type KubeObject, matchesSelector, type Selector } from '@kubewire/kube-model'

@@ -1,4 +1,4 @@
-// Serves a Kubernetes watch from the recent changes to a directory of manifests. Called from manifest-source.ts.
+// Serves a Kubernetes watch from the recent changes to a directory of manifests.
 
 import type { WatchFrame, WatchOptions } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'

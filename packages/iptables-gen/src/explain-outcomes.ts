@@ -1,5 +1,5 @@
 // Puts into words what happens to a simulated packet, such as "is dropped" or "reaches 10.244.1.5:8080 with its own
-// source". explain.ts uses it for the summary of a trace, and for the result of each path.
+// source".
 //
 // A trace has one `Outcome` for each path that the packet can take. At a match that the simulator cannot evaluate, it
 // follows both possibilities, and each path records what it assumed in `assumptions`.

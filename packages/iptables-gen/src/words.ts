@@ -1,6 +1,6 @@
 // Splits the arguments of an iptables rule as iptables-restore does, and quotes them in the syntax of iptables-save
 // (`xtables_save_string`). Spaces separate arguments, double quotes group them, and inside quotes a backslash escapes
-// the next character. Used by the rule parser and printers.
+// the next character.
 
 /** Splits a rule line into arguments. An unclosed quote extends to the end of the line. */
 export function splitWords(line: string): string[] {

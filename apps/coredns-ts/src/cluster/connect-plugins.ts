@@ -1,5 +1,4 @@
-// Connects every plugin that reads Kubernetes objects to its API server. `startInstance` calls this before it starts
-// the plugins of a Corefile.
+// Connects every plugin that reads Kubernetes objects to its API server.
 
 import type { ClusterAccess, KubernetesConfig, Ports } from '@kubewire/dns-core'
 import type { PlannedPlugin, ServerPlan } from '@kubewire/dns-core/corefile'

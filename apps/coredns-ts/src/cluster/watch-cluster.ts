@@ -1,6 +1,6 @@
 // Runs the watches of a `kubernetes` plugin, and applies their events to the zone index, from which the plugin answers
 // queries. There is no informer cache in between: the index keeps the fields that DNS needs, and this file keeps only
-// object keys, to detect deletions after a relist. Used by server/process-services.ts.
+// object keys, to detect deletions after a relist.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { pagedListOptions, reportWatchFailures } from '@kubewire/daemon-kit/internal'

@@ -1,5 +1,4 @@
-// Parses a Corefile into its server blocks (`ServerPlan`), and hashes them. `startInstance` uses this to load a
-// Corefile, and the `reload` plugin's polling uses it to detect a change.
+// Parses a Corefile into its server blocks (`ServerPlan`), and hashes them.
 
 import { createHash } from 'node:crypto'
 import { type ServerPlan, serverPlans } from '@kubewire/dns-core/corefile'

@@ -1,5 +1,4 @@
-// Reads the CPU limit and the throttling count of this process from cgroup v1 or v2. main.ts uses them to tune V8 and
-// to warn about throttling.
+// Reads the CPU limit and the throttling count of this process from cgroup v1 or v2.
 // Source: Linux cgroup-v2.rst and sched-bwc.rst.
 
 /** Reads a file, and returns an empty string if it cannot be read. */

@@ -1,6 +1,6 @@
-// Decodes a query, runs it through the plugin chain, encodes the reply and records the metrics. The UDP, TCP, TLS and
-// HTTPS listeners all call `answerThroughPlugins`. A repeated query usually bypasses this file: the fast path
-// (answer-pre-encoded.ts) answers it from a cache of the bytes of earlier replies.
+// Decodes a query, runs it through the plugin chain, encodes the reply and records the metrics. A repeated query
+// usually bypasses this file: the fast path (answer-pre-encoded.ts) answers it from a cache of the bytes of earlier
+// replies.
 
 import { performance } from 'node:perf_hooks'
 import {

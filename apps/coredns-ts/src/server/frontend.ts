@@ -1,5 +1,5 @@
 // Owns the DNS and HTTP listening sockets of the process, and tracks which loaded configuration (`CorefileInstance`) is
-// served on them. `serve` uses it to start, to switch configurations on reload, and to shut down.
+// served on them.
 
 import type { HealthConfig } from '@kubewire/dns-core'
 import type { HttpState } from '../health/http-routes.ts'

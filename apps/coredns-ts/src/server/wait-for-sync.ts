@@ -1,5 +1,5 @@
 // Waits for the plugins that read the cluster to sync, that is, to receive their initial lists from the API server.
-// The server waits like this before it serves a Corefile, at startup and on each reload. Used by instance.ts.
+// The server waits like this before it serves a Corefile, at startup and on each reload.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type DnsServer, isKubernetes } from '@kubewire/dns-core'

@@ -1,5 +1,4 @@
-// Runs the election of the replica that writes statuses, using a Lease in the controller's namespace. Called by
-// status.ts.
+// Runs the election of the replica that writes statuses, using a Lease in the controller's namespace.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, runAsLeader, type WatchError } from '@kubewire/informer'

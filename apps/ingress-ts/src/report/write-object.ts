@@ -1,5 +1,4 @@
-// Sends a write of a ConfigMap, Service or EndpointSlice that nginx-gen has planned. Used by the Gateway API and host
-// ownership writers.
+// Sends a write of a ConfigMap, Service or EndpointSlice that nginx-gen has planned.
 
 import { type Cluster, resourcePath } from '@kubewire/informer'
 import { ConfigMaps, EndpointSlices, Services } from '@kubewire/informer/resources'

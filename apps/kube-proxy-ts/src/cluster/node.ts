@@ -1,4 +1,4 @@
-// Watches the Node that the proxy runs on, and waits for its addresses and pod CIDRs at startup. Called by `serve`.
+// Watches the Node that the proxy runs on, and waits for its addresses and pod CIDRs at startup.
 // Source: kube-proxy 1.37 pkg/proxy/node.go.
 
 import type { Clock, Log } from '@kubewire/daemon-kit'

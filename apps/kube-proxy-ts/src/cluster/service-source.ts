@@ -1,5 +1,4 @@
-// Lists and watches the Services that the proxy handles: those that are not labelled for another service proxy. Used by
-// `watchObjects`.
+// Lists and watches the Services that the proxy handles: those that are not labelled for another service proxy.
 
 import { type Cluster, type ResourceSource, WatchError } from '@kubewire/informer'
 import { Services } from '@kubewire/informer/resources'

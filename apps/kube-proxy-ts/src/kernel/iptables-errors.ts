@@ -1,5 +1,4 @@
-// Interprets the exit status and stderr of a failed iptables command, and builds the error for it. iptables.ts runs the
-// commands and calls these functions.
+// Interprets the exit status and stderr of a failed iptables command, and builds the error for it.
 //
 // A "native nft rule" is one that another program added with `nft`, and that iptables-nft cannot parse.
 

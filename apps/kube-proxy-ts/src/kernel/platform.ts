@@ -1,5 +1,5 @@
 // Probes and configures the host at startup: finds the IP families for which iptables or nft works, and writes the
-// conntrack sysctls and the OOM score. Called mainly by `prepareNode`.
+// conntrack sysctls and the OOM score.
 
 import { readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism, release } from 'node:os'

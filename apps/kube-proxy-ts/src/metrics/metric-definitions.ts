@@ -1,5 +1,5 @@
 // Defines the proxy's Prometheus metrics: those of kube-proxy, with the same names, labels and buckets, and a few of
-// its own, whose names start with `kubewire_`. Called by `createProxyMetrics`.
+// its own, whose names start with `kubewire_`.
 // Source: kube-proxy 1.37 pkg/proxy/metrics/metrics.go.
 
 import type { Metrics } from '@kubewire/daemon-kit'

@@ -1,5 +1,4 @@
-// Checks the configuration against the Node and the kernel, and writes the sysctls. `serve` calls this before any rule
-// is installed.
+// Checks the configuration against the Node and the kernel, and writes the sysctls.
 
 import { detectNodeIps, type NodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
 import { checkStartupConfig, listIpvsMigrationNotes, needsRouteLocalnet } from '@kubewire/iptables-gen/internal'

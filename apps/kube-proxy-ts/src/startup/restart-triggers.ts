@@ -1,5 +1,5 @@
 // Watches for the changes that the proxy cannot apply while it runs: to the Node's addresses and to the configuration
-// file. The process exits on such a change, and its supervisor restarts it. Called by `serve`.
+// file. The process exits on such a change, and its supervisor restarts it.
 
 import { type NodeStateAtStartup, nodeRestartMessages, nodeRestartReason } from '@kubewire/iptables-gen/internal'
 import { objectKey } from '@kubewire/kube-model'

@@ -1,6 +1,6 @@
 // Creates and connects the components that proxy one IP family. In a sync, the proxier generates the rules from the
 // Services and EndpointSlices, and the backend installs them in the kernel. The runner schedules the syncs. The health
-// check node ports of the family are also served from here. `startProxying` calls this once per family.
+// check node ports of the family are also served from here.
 
 import { hash } from 'node:crypto'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'

@@ -1,4 +1,4 @@
-// Opens the health and metrics servers at `healthzBindAddress` and `metricsBindAddress`. Called by `serve`.
+// Opens the health and metrics servers at `healthzBindAddress` and `metricsBindAddress`.
 
 import { type Node, objectKey } from '@kubewire/kube-model'
 import { isNodeEligible } from '../health/proxy-health.ts'

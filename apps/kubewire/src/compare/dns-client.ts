@@ -1,5 +1,4 @@
-// A rate-limited DNS client that only ever contacts one server. `kubewire dns compare` uses it, and so does the demo
-// cluster of `kubewire up` when it runs without root.
+// A rate-limited DNS client that only ever contacts one server.
 
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'

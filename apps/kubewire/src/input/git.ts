@@ -1,5 +1,4 @@
-// Runs git without touching the user's work tree, index or refs. git-revision.ts uses it to check out a revision for
-// `kubewire diff`, and `kubewire init --accept` to get the two revisions that a pull request would compare.
+// Runs git without touching the user's work tree, index or refs.
 
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'

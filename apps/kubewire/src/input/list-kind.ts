@@ -1,5 +1,4 @@
 // Lists the objects of one kind from the API server, in as many namespaces as the user's permissions allow.
-// read-cluster.ts and list-custom-kinds.ts call it.
 
 import { otherPolicyKinds, vendorRouteKinds } from '@kubewire/analysis/internal'
 import { type Cluster, type Resource, WatchError } from '@kubewire/informer'

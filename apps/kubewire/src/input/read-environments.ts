@@ -1,4 +1,4 @@
-// Reads the two sides of a diff command for a project with a kubewire.yaml. `readSides` calls it.
+// Reads the two sides of a diff command for a project with a kubewire.yaml.
 //
 // An environment is a named set of charts, kustomizations and manifests. Each environment whose files differ is
 // rendered on both sides, which gives one pair of inputs. Edits that no pair shows are collected separately. A file's

@@ -1,5 +1,5 @@
 // Reads the two inputs that a diff command compares with `--live`: the running cluster, and what `kubectl apply` of the
-// user's files would make of it. read-sides.ts calls it.
+// user's files would make of it.
 
 import type { Input } from '@kubewire/analysis'
 import { isAnalysedKind, isUnreadableInput, simulateKubectlApply } from '@kubewire/analysis/internal'

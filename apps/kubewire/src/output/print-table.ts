@@ -1,5 +1,4 @@
-// Formats tables as kubectl does: an upper-case header, columns three spaces apart, and no trailing spaces. The
-// `ingress` listing commands use it.
+// Formats tables as kubectl does: an upper-case header, columns three spaces apart, and no trailing spaces.
 
 import { escapeLine } from '@kubewire/kube-model'
 

@@ -1,5 +1,4 @@
 // Dispatches the hidden commands with which `kubewire up` runs this program as a helper in its network namespaces.
-// main.ts calls it.
 
 import { runEchoChild } from './echo-child.ts'
 import { runRelayChild } from './relay-child.ts'

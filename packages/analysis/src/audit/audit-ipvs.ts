@@ -1,5 +1,5 @@
 // Finds the kube-proxy configurations that use IPVS mode, and lists what changes when the nodes switch to iptables or
-// nftables mode. Used by `kubewire audit`.
+// nftables mode.
 
 import { parseConfiguration, withDefaults } from '@kubewire/iptables-gen/config'
 import { listIpvsMigrationNotes, loopbackNodePortWarnings } from '@kubewire/iptables-gen/internal'

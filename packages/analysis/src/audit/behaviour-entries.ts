@@ -1,5 +1,4 @@
-// Builds the entries of `audit` for behaviours, which are features that no annotation or ConfigMap key names. Called by
-// build-audit.ts.
+// Builds the entries of `audit` for behaviours, which are features that no annotation or ConfigMap key names.
 //
 // In an entry, `here` says how ingress-ts (Kubewire's replacement for ingress-nginx) treats the behaviour, and
 // `elsewhere` is its Gateway API equivalent, if any. `model` is the controller's translation of the Ingresses.

@@ -1,5 +1,5 @@
 // Finds the Corefile of CoreDNS, and the files mounted next to it, among a cluster's ConfigMaps. It presents those
-// files to the Corefile parser as a file system. Used wherever the cluster's DNS is simulated.
+// files to the Corefile parser as a file system.
 
 import type { PluginDefinition } from '@kubewire/dns-core'
 import type { CorefileSurroundings } from '@kubewire/dns-core/corefile'

@@ -1,5 +1,5 @@
 // Reads from a parsed nginx.conf what a client needs to be admitted: a source address, a client certificate, a password
-// or external authentication. config-simulator.ts calls it with the `Trace` of a simulated request.
+// or external authentication.
 //
 // `levels` are the contents of the blocks that apply to a request, outermost first: `http`, `server`, then the matched
 // locations.

@@ -1,6 +1,5 @@
 // Finds the canary Ingresses that ingress-nginx and ingress-ts (Kubewire's ingress controller) treat differently.
-// compare-ingress.ts calls it with the model that ingress-ts builds from the objects. A result's `witness` is the
-// example that the report shows.
+// A result's `witness` is the example that the report shows.
 
 import { backendsByName, type Model } from '@kubewire/nginx-gen'
 import type { SampleResult } from './comparison.ts'

@@ -1,5 +1,5 @@
 // Decides whether the rules saved from a running node and Kubewire's rules treat one sample packet alike, and if not,
-// names the cause. compare-proxy.ts calls it for every packet.
+// names the cause.
 
 import { type IpFamily, joinHostPort } from '@kubewire/kube-model'
 import type { VersionChange } from '../versions/version-changes.ts'

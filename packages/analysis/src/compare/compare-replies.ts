@@ -1,4 +1,4 @@
-// Compares the reply of a running DNS server with Kubewire's reply to the same query. Called by compare-dns.ts.
+// Compares the reply of a running DNS server with Kubewire's reply to the same query.
 //
 // The verdict is `same`, `different` or `not compared`. The last two come with a `witness`: the query and both replies,
 // as the report prints them.

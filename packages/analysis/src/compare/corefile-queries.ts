@@ -1,5 +1,4 @@
 // Derives the sample queries of `kubewire dns compare` from the names that appear in a Corefile and its hosts files.
-// Called by sample-queries.ts.
 
 import { rrType, typeName } from '@kubewire/dns-core'
 import type { Directive } from '@kubewire/dns-core/corefile'

@@ -1,5 +1,4 @@
 // What `kubewire ingress compare` knows about the objects and the running ingress-nginx when it explains a difference.
-// Used by ingress-causes.ts, directive-causes.ts and canary-differences.ts.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { InferredController } from '../cluster/controllers.ts'

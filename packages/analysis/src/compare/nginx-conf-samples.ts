@@ -1,5 +1,4 @@
-// Derives the hosts and paths of sample requests from the nginx.conf of a running ingress-nginx. Called by
-// compare-ingress.ts.
+// Derives the hosts and paths of sample requests from the nginx.conf of a running ingress-nginx.
 
 import type { SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'

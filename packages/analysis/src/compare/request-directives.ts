@@ -1,5 +1,5 @@
 // Selects the nginx directives that affect one simulated request, so that `kubewire ingress compare` compares only
-// those. Called by config-simulator.ts.
+// those.
 //
 // `levels` are the contents of the blocks that apply to a request, outermost first: `http`, `server`, then the matched
 // locations.

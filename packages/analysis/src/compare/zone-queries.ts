@@ -1,5 +1,4 @@
 // Derives the sample queries of `kubewire dns compare` from the records of a cluster zone, such as `cluster.local.`.
-// Called by sample-queries.ts.
 
 import { type DnsRecord, type ListedZone, rrType } from '@kubewire/dns-core'
 import { printRef } from '@kubewire/kube-model'

@@ -1,6 +1,6 @@
 // Implements `diffIngress`, which compares how Ingresses and Gateways route requests in an old and a new input, such as
 // two revisions of a repository's manifests. It simulates sample requests, and compares the controller's models: the
-// nginx servers and backends that it derives from the objects. Also called by `diff` in diff-all.ts.
+// nginx servers and backends that it derives from the objects.
 
 import { keyOf } from '@kubewire/kube-model'
 import type { InferredController } from '../cluster/controllers.ts'

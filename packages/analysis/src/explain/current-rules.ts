@@ -1,6 +1,5 @@
 // Generates assertions for a scenario file (the input of `kubewire test`) from the current behaviour of each URL that
 // an Ingress or route publishes: its backend, whether it requires authentication, and which source ranges it allows.
-// The command line uses them to write a repository's first tests.
 //
 // `explain` simulates one request and returns a `Diagnosis`: a verdict, and the steps of the connection (`hops`). A hop
 // that filters by client address lists its source `ranges`. A client is *admitted* if its request is routed to a

@@ -1,5 +1,4 @@
-// Determines which kinds are analysed, and detects apiVersions and kinds that an API server would reject. Used when
-// manifests are read and throughout the package.
+// Determines which kinds are analysed, and detects apiVersions and kinds that an API server would reject.
 //
 // Source: the Deprecated API Migration Guide of Kubernetes.
 

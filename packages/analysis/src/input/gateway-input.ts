@@ -1,5 +1,4 @@
-// Validates Gateway API objects, looks up routes, and finds the parentRefs that the controller does not handle. Used
-// when manifests are read, and by `explain`, `diff` and `lint`.
+// Validates Gateway API objects, looks up routes, and finds the parentRefs that the controller does not handle.
 
 import { type KubeObject, type ObjectRef, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import {

@@ -1,5 +1,5 @@
 // Detects Services whose Pods can never become ready, because a readiness or startup probe names a port that its
-// container does not declare. Used by `explain` and `lint`.
+// container does not declare.
 //
 // Source: kubelet's ResolveContainerPort, which looks only at the ports of the probed container.
 

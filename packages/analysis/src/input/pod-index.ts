@@ -1,5 +1,5 @@
 // Indexes the Pods of an input by name, address and label, including the Pods that its workloads and Jobs would create.
-// It also detects a typo in a selector's labels. Used by `explain`, `diff` and `lint`.
+// It also detects a typo in a selector's labels.
 
 import {
   groupBy,

@@ -1,5 +1,4 @@
-// Inspects the ports and arguments of a Pod's containers, to judge which ports the Pod listens on. Used by `explain`,
-// `diff` and `lint`.
+// Inspects the ports and arguments of a Pod's containers, to judge which ports the Pod listens on.
 
 import type { KnownPod } from './known-pods.ts'
 

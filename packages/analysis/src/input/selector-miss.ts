@@ -1,5 +1,4 @@
-// Finds the workload that a Service's selector was probably meant to match, when it matches no Pod. `explain` and
-// `lint` use it to suggest a fix.
+// Finds the workload that a Service's selector was probably meant to match, when it matches no Pod.
 import { keyOf, type Labels, printRef, type Service } from '@kubewire/kube-model'
 import type { KnownPod } from './known-pods.ts'
 import { findMisspeltLabel, type PodIndex } from './pod-index.ts'

@@ -1,6 +1,6 @@
-// Lists what Gateways serve: the rules of their routes, and the backends of their TLS, TCP and UDP listeners. Used by
-// `explain` and `diff`. A `Resolved...` object has its references followed: a listener lists its attached routes, and a
-// rule has one entry in `targets` for each backendRef with a positive weight.
+// Lists what Gateways serve: the rules of their routes, and the backends of their TLS, TCP and UDP listeners. A
+// `Resolved...` object has its references followed: a listener lists its attached routes, and a rule has one entry in
+// `targets` for each backendRef with a positive weight.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import {

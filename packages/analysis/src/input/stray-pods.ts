@@ -1,5 +1,5 @@
 // Detects a Service selector that also matches the Pods of another workload, which then receive some of the connections
-// and refuse them. Used by `explain` and `lint`.
+// and refuse them.
 
 import { deepEqual, type Service } from '@kubewire/kube-model'
 import type { KnownPod } from './known-pods.ts'

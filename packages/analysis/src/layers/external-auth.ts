@@ -1,5 +1,4 @@
-// Checks whether the Service that an `auth-url` annotation names can be reached by nginx's auth subrequest. Used by
-// `explain` and `lint`.
+// Checks whether the Service that an `auth-url` annotation names can be reached by nginx's auth subrequest.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'

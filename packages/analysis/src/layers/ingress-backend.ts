@@ -1,5 +1,5 @@
 // Describes the choices that the ingress controller makes at run time and that nginx.conf does not show: the main or
-// the canary backend, the endpoints, and the certificate. Used by `ingress explain` and `diffIngress`.
+// the canary backend, the endpoints, and the certificate.
 
 import { type Explanation, joinHostPort, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import {

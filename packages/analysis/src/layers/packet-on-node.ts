@@ -1,4 +1,4 @@
-// Prepares a packet for simulation against a node's iptables or nftables rules. Used by `explain` and `proxy explain`.
+// Prepares a packet for simulation against a node's iptables or nftables rules.
 
 import type { Packet } from '@kubewire/iptables-gen'
 import { type Cidr, cidrOf, contains, familyBits, type Node, parseIp } from '@kubewire/kube-model'

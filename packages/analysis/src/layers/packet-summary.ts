@@ -1,5 +1,5 @@
 // Summarizes the result of a simulated packet in one line: the endpoints with their probabilities, or why it reaches
-// none. Used by `diffProxy` and the command line.
+// none.
 
 import type { Outcome } from '@kubewire/iptables-gen'
 import { joinHostPort } from '@kubewire/kube-model'

@@ -1,5 +1,4 @@
-// Applies a resolver's search list and ndots to a name, as resolv.conf(5) describes. Used by `explain`, `dns explain`
-// and the lint rule `ndots-cost`.
+// Applies a resolver's search list and ndots to a name, as resolv.conf(5) describes.
 
 import type { PodResolverConfig } from './pod-resolver.ts'
 

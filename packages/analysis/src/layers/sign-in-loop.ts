@@ -1,6 +1,5 @@
-// Detects an `auth-signin` page that is itself behind the Ingress's `auth-url`. Used by `explain` and `lint`. A `Model`
-// is the nginx configuration that the ingress controller builds, and `simulateIngressesOnly` routes a request through
-// it without running nginx.
+// Detects an `auth-signin` page that is itself behind the Ingress's `auth-url`. A `Model` is the nginx configuration
+// that the ingress controller builds, and `simulateIngressesOnly` routes a request through it without running nginx.
 
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { readProtections, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'

@@ -1,4 +1,4 @@
-// Writes the `notes` of a lint result: the sentences that say what was checked and what was not. Called by `lint`.
+// Writes the `notes` of a lint result: the sentences that say what was checked and what was not.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'

@@ -1,4 +1,4 @@
-// Formats lint findings as JUnit XML, with one test case for each rule. Called by `printFindings`.
+// Formats lint findings as JUnit XML, with one test case for each rule.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import { type JunitCase, printJunitXml } from '../report/junit.ts'

@@ -1,4 +1,4 @@
-// Formats lint findings as SARIF 2.1.0, which code hosts display next to the changed lines. Called by `printFindings`.
+// Formats lint findings as SARIF 2.1.0, which code hosts display next to the changed lines.
 
 import { printRef } from '@kubewire/kube-model'
 import { printJson } from '../report/escape.ts'

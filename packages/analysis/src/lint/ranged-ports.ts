@@ -1,5 +1,4 @@
-// Lists the ports of the LoadBalancer Services that have source ranges, as kube-proxy would program them. Used by the
-// lint rules `node-port-bypasses-ranges` and `source-ranges-one-family`.
+// Lists the ports of the LoadBalancer Services that have source ranges, as kube-proxy would program them.
 
 import { buildRuleset, type PortView, proxyOptions } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, type IpFamily, type Service, snapshotOf, sortedObjects } from '@kubewire/kube-model'

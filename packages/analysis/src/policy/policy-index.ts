@@ -1,5 +1,5 @@
 // Indexes the NetworkPolicies of an input, and decides whether they allow a connection in one direction. The result is
-// undecided if a policy that cannot be evaluated could change it. Used by `explain`, `diff` and `lint`.
+// undecided if a policy that cannot be evaluated could change it.
 //
 // Every result here is a `PolicyMatch`: `true`, `false`, or, if it is undecided, a `Doubt`.
 // A `Flow` is one connection, and a `FlowEnd` is one of its ends.

@@ -1,6 +1,6 @@
 // Interprets what `explain --probe` observed of one backend: whether it listens, whether packets reach it, and how it
 // answers the request. The result is a hop, one step of the report: `what` states the finding, `object` and `field`
-// locate its cause, and `fix` suggests a remedy. Called from diagnose-path.ts.
+// locate its cause, and `fix` suggests a remedy.
 //
 // A backend is observed in up to three ways, each of which may be missing:
 // - `sockets`: its listening sockets, from /proc/net.

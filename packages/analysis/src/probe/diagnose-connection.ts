@@ -1,5 +1,5 @@
 // Interprets what `explain --probe` observed of a client's connection to its destination, as opposed to the DNS lookup
-// before it and the backends behind it. The results are hops, the steps of the report. Called from diagnose-path.ts.
+// before it and the backends behind it. The results are hops, the steps of the report.
 //
 // An exchange is one request or TCP connection (`check`) with its `reply`. `exchanges` has the client's request and the
 // redirects that were followed. The client `'here'` is the machine that runs kubewire.

@@ -1,5 +1,5 @@
 // Interprets what `explain --probe` observed for one client: the lookup, the reply from the destination, and whether a
-// backend explains that reply. Called from diagnose-probe.ts.
+// backend explains that reply.
 //
 // The results are hops, the steps of the connection's path. A hop's verdict is `reaches`, `fails`, `partly` (only some
 // connections fail) or `unknown`.

@@ -1,5 +1,4 @@
-// Reconciles the hops that `explain` predicted offline with those that `--probe` observed. Called from
-// diagnose-probe.ts.
+// Reconciles the hops that `explain` predicted offline with those that `--probe` observed.
 //
 // A hop has a stage, such as `dns`, `egress` or `backend`, a description (`what`), and a verdict: `reaches`, `fails`,
 // `partly` (only some connections fail) or `unknown`.

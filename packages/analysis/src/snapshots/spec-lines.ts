@@ -1,5 +1,4 @@
-// Prints the spec of a Gateway API route, and the fields of any other object, as lines of stable text. Called from
-// print-routes.ts, for snapshot tests.
+// Prints the spec of a Gateway API route, and the fields of any other object, as lines of stable text.
 
 import { refOf } from '@kubewire/kube-model'
 import { type GatewayRoute, parentKey, type RouteRule } from '@kubewire/kube-model/gateway'

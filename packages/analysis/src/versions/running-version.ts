@@ -1,6 +1,6 @@
 // Detects the running version of ingress-nginx, CoreDNS or kube-proxy, and selects and formats the entries of
 // `versionChanges` that apply to it. Each entry describes a behaviour (`was`) that the versions from `since` up to, but
-// excluding, `until` have and that Kubewire does not. Used by `audit`, the `compare` commands and `explain`.
+// excluding, `until` have and that Kubewire does not.
 
 import { type KubeObject, type ObjectRef, printRef, quoteFound, refOf } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'

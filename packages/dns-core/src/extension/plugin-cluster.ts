@@ -1,7 +1,6 @@
 // Stores and indexes the Kubernetes objects that a custom DNS plugin watches. The plugin lists the kinds in its `watch`
 // setting, defines indexes in its `create` function, and reads objects in `handle`, which answers a query.
-// define-plugin.ts creates one store for each plugin instance. An object's `id` is its `namespace/name`, whereas a
-// "key" is a value that an index function returned for it.
+// An object's `id` is its `namespace/name`, whereas a "key" is a value that an index function returned for it.
 //
 // The DNS server caches responses and must drop them when they may be outdated. The store therefore notifies its
 // listeners when an object changes, but only if the plugin has read the kind or index that changed.

@@ -1,4 +1,4 @@
-// A map with one secondary index. zone-index.ts uses it to find objects by key, and also by Service or address.
+// A map with one secondary index.
 
 /**
  * A map whose values can also be looked up by group. `groupsOf` returns the names of the groups that a value belongs

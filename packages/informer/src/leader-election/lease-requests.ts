@@ -1,5 +1,5 @@
-// The API requests with which a candidate in a leader election acquires, renews and releases a Lease. The election loop
-// in leadership.ts calls them. What to write, and when that is allowed, is decided in lease-machine.ts.
+// The API requests with which a candidate in a leader election acquires, renews and releases a Lease. What to write,
+// and when that is allowed, is decided in lease-machine.ts.
 
 import { resourcePath } from '../api/resource.ts'
 import type { Cluster, ClusterRequest } from '../api/source.ts'

@@ -1,5 +1,5 @@
 // Compares a completed list with the objects in an informer's cache, to find what was added, updated or deleted while
-// no watch was open. `ContentWriter` calls it.
+// no watch was open.
 
 import { deepEqual, type KubeObject, type ObjectKey } from '@kubewire/kube-model'
 import type { InformerEvent } from '../api/event.ts'

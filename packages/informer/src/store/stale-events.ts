@@ -1,5 +1,5 @@
 // Recognizes the watch events that an informer's cache must drop as stale, because a resumed watch or a faulty server
-// may repeat or reorder events. `ContentWriter` calls it.
+// may repeat or reorder events.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { compareVersions } from '../api/resource-version.ts'

@@ -1,5 +1,5 @@
 // Reads the conntrack entries that exist before a step of a proxy test scenario, and checks which of them the proxy
-// deleted. `runProxyCase` calls it. The driver wraps the implementation under test.
+// deleted. The driver wraps the implementation under test.
 
 import type { CaseDriver, CaseTracked } from './case-driver.ts'
 import { differ } from './differ.ts'

@@ -1,5 +1,5 @@
 // Simulates a "flow" of a kube-proxy test scenario, which is a new connection, by sending its first packet through
-// generated iptables or nftables rules. `createLibraryDriver` calls it. The scenario's `config` describes the node.
+// generated iptables or nftables rules. The scenario's `config` describes the node.
 
 import { type Ip, joinHostPort, parseIp, printExplanation } from '@kubewire/kube-model'
 import { explainPacket } from '../explain.ts'

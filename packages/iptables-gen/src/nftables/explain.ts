@@ -1,5 +1,4 @@
-// Traces a packet through an nftables table and explains the result in the same form as for iptables. Used by `kubewire
-// proxy explain`.
+// Traces a packet through an nftables table and explains the result in the same form as for iptables.
 
 import type { Explanation } from '@kubewire/kube-model'
 import { explainPacket } from '../explain.ts'

@@ -1,6 +1,6 @@
 // Parses one rule from the output of `nft list`, so that the simulator can trace packets through a node's real table.
 // It supports the rules of kube-proxy 1.29 to 1.37, and those of this project's `flat` layout, which keeps the
-// endpoints of Services in shared maps instead of per-Service chains. Called by parse-ruleset.ts.
+// endpoints of Services in shared maps instead of per-Service chains.
 
 import { parseAddressRange } from './match-packet.ts'
 import { listIfAllDefined, parseDnatTarget, parsePacketFields, parseVerdict, protocolName } from './parse-values.ts'

@@ -1,5 +1,5 @@
 // Parses the values that occur both in the rules and in the set and map elements of `nft list` output: verdicts, DNAT
-// targets, key fields and protocols. Used by parse-rule.ts and parse-container.ts.
+// targets, key fields and protocols.
 
 import { parseIp } from '@kubewire/kube-model'
 import type { DnatAddress, NftVerdict, PacketField } from './table.ts'

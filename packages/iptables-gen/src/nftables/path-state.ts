@@ -1,5 +1,4 @@
 // The state of one path that a simulated packet takes through an nftables table, and the functions that extend a path.
-// Used by walk-chain.ts, which forks the path at each random choice.
 //
 // Each of a path's `steps` describes a rule: `where` is its position, such as `services rule 2`, `what` is its text,
 // and `why` is the verdict map element that matched, if any. Its `assumptions` say, in text for the user, what was

@@ -1,5 +1,4 @@
-// Computes the changes to the nftables table from the Services that changed, without generating the whole table. The
-// incremental builder in build-table.ts calls it.
+// Computes the changes to the nftables table from the Services that changed, without generating the whole table.
 //
 // A Service port has chains and session affinity sets of its own (per-port objects), and elements in the sets and maps
 // that all ports share. `SharedElementIndex` records which ports need each shared element. In the result, `containers`

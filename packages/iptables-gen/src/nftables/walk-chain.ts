@@ -1,6 +1,6 @@
 // Evaluates one nftables chain, and the chains that it jumps to, against a packet. Each random choice forks the path,
-// so that all outcomes are found. Called by simulate.ts for each base chain. Where a rule cannot be evaluated, the path
-// continues under an assumption, which is recorded as text for the user.
+// so that all outcomes are found. Where a rule cannot be evaluated, the path continues under an assumption, which is
+// recorded as text for the user.
 //
 // A `branch` is one path so far. Each of its `steps` describes a rule: `where` is its position, such as `services rule
 // 2`, `what` is its text, and `why` is the verdict map element that matched, if any.

@@ -1,5 +1,5 @@
 // Compares two iptables tables that were both generated from Services, in time proportional to the Services that
-// changed. Called by `diffTable`.
+// changed.
 //
 // A generated table (`PartTable`) creates its rules only on demand, and consists of:
 //

@@ -1,4 +1,4 @@
-// Compares a plain iptables `Table`, such as one read from the kernel, with the desired table. Called by `diffTable`.
+// Compares a plain iptables `Table`, such as one read from the kernel, with the desired table.
 //
 // The desired table is either plain too, or a `PartTable`, which generates its rules on demand and consists of:
 //

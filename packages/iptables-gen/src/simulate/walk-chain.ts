@@ -1,6 +1,5 @@
 // Simulates a packet in one iptables chain and the chains that it jumps to. At a random match, or one that the
 // simulator cannot evaluate (such as an unsupported module), the simulation forks, and both branches are followed.
-// Called by run.ts for each built-in chain.
 
 import { LimitError } from '@kubewire/kube-model/internal'
 import { type Match, matchDefinition } from '../match/registry.ts'

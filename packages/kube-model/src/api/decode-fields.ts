@@ -1,6 +1,5 @@
 // Decodes a JSON object against the schema of its Kubernetes API type, as the API server's Go decoder would. The result
 // is a copy of the object, the values of the wrong type and the unknown fields. An invalid field never makes it throw.
-// Used by the manifest checks and by the code that reads objects for the DNS, proxy and ingress controllers.
 //
 // The schemas come from the field tables in tables/. As in protobuf, a type with named fields is called a "message".
 

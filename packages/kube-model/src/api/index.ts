@@ -1,6 +1,5 @@
 // Exports the schemas of the Kubernetes API types, and a reimplementation of kube-apiserver's defaulting and
-// validation. They are used by mini-apiserver, this project's API server, and by tools that check manifests without a
-// server. These exports are internal and may change in any release.
+// validation. These exports are internal and may change in any release.
 
 export { type ApiObject, deleteUndefinedKeys, printApiTimestamp, storageKey, storageKeyOf } from './api-object.ts'
 export { checkMetadata, checkObject, type ObjectFault, validateByKind } from './check-object.ts'

@@ -1,5 +1,4 @@
 // What kube-apiserver 1.37 does with a Service apart from validating it: it applies defaults, and returns warnings.
-// Used to check manifests and by mini-apiserver, this project's API server.
 
 import type { ApiObject } from './api-object.ts'
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'

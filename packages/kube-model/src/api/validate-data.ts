@@ -1,6 +1,5 @@
-// Validates ConfigMaps and Secrets, following kube-apiserver 1.37 (`pkg/apis/core/validation`). Used to check manifests
-// and by mini-apiserver, this project's API server. That server passes every validator a context as the second
-// argument, which these validators do not need.
+// Validates ConfigMaps and Secrets, following kube-apiserver 1.37 (`pkg/apis/core/validation`). That server passes
+// every validator a context as the second argument, which these validators do not need.
 
 import { deepEqual } from '../deep-equal.ts'
 import type { ApiObject } from './api-object.ts'

@@ -1,5 +1,5 @@
 // Validates the `metadata` that all kinds share, as apimachinery's `validation/objectmeta.go` does. Also exports the
-// checks of name formats that other fields use. Used by this project's API server and manifest checks.
+// checks of name formats that other fields use.
 
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import type { ApiObject } from './api-object.ts'

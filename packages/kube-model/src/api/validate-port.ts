@@ -1,5 +1,4 @@
-// Checks port numbers and port names, with the messages of kube-apiserver. Shared by the validators of Services,
-// Ingresses and NetworkPolicies.
+// Checks port numbers and port names, with the messages of kube-apiserver.
 
 /** The error message for an invalid port number. */
 export const invalidPortMessage = 'must be between 1 and 65535, inclusive'

@@ -1,5 +1,4 @@
 // Validates the spec and status of Services. The errors follow kube-apiserver in wording and order.
-// Used to check manifests and by mini-apiserver, this project's API server.
 // Source: kube-apiserver 1.37 `pkg/apis/core/validation` (ValidateService, ValidateServiceClusterIPsRelatedFields).
 
 import { parseCidr, parseIp, parseIpSloppy } from '../ip.ts'

@@ -1,5 +1,5 @@
 // Makes js-yaml resolve scalars as go-yaml, the YAML parser of Kubernetes, does: YAML 1.1 without base-60 numbers such
-// as `1:30`, and with timestamps left as strings. Used by yaml-stream.ts, which parses manifests.
+// as `1:30`, and with timestamps left as strings.
 // Source: go.yaml.in/yaml/v2 resolve.go, as sigs.k8s.io/yaml calls it.
 
 import { FAILSAFE_SCHEMA, type Schema, Type } from 'js-yaml'

@@ -1,5 +1,5 @@
 // Splits a decoded document into its objects, because a `List`, such as the output of `kubectl get -o yaml`, contains
-// several. Called by `parseManifests`.
+// several.
 
 import type { FieldPath, RepeatedKey } from './document.ts'
 

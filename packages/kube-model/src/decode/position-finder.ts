@@ -1,4 +1,4 @@
-// Converts offsets in a manifest's text to lines and columns. Called by `parseManifests`.
+// Converts offsets in a manifest's text to lines and columns.
 
 import type { Position } from '../problem.ts'
 

@@ -1,5 +1,5 @@
 // Finds the keys that a YAML mapping repeats with a different value, so that the tools can warn about them. kubectl
-// silently uses the last value. Called by yaml-stream.ts.
+// silently uses the last value.
 
 import type { FieldPath, RepeatedKey } from './document.ts'
 import { mergeKeyPrefix } from './go-yaml-schema.ts'

@@ -1,5 +1,5 @@
 // Converts a value that js-yaml has parsed with `goYamlSchema` (go-yaml-schema.ts) to plain JSON, as kubectl does.
-// Called by yaml-stream.ts. Source: sigs.k8s.io/yaml (YAMLToJSON).
+// Source: sigs.k8s.io/yaml (YAMLToJSON).
 
 import { manifestLimits, tooDeepMessage } from './document.ts'
 import { mergeKeyPrefix } from './go-yaml-schema.ts'

@@ -1,5 +1,4 @@
 // Decides which listeners a route's parentRef attaches to, by section name, port, route kind, namespace and hostname.
-// Called by `resolveRoute`.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'

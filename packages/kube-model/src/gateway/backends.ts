@@ -1,5 +1,5 @@
 // Resolves a route's backendRef to a Service port, with the TLS settings of the BackendTLSPolicy that applies to it.
-// Called by route.ts. A `Fault` is the reason and message of a failed status condition.
+// A `Fault` is the reason and message of a failed status condition.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef } from '../objects/meta.ts'

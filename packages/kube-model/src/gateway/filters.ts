@@ -1,5 +1,4 @@
-// Validates the filters of an HTTPRoute or GRPCRoute rule, and combines them into one `ResolvedFilters`. Called by
-// validate-rule.ts and rule-targets.ts.
+// Validates the filters of an HTTPRoute or GRPCRoute rule, and combines them into one `ResolvedFilters`.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { HeaderModifier, RouteFilter, UrlRewrite } from '../objects/gateway-route.ts'

@@ -1,5 +1,5 @@
 // Resolves the ListenerSets of one Gateway, and derives the `Accepted` condition of a ListenerSet or Gateway from its
-// listeners. Called by gateways.ts.
+// listeners.
 //
 // A listener's `fault` is the error that keeps it from serving traffic. Listeners reserve their socket (address and
 // port) and hostname in `reservations`, and a later listener that conflicts with a reservation is rejected.

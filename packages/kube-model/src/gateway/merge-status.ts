@@ -1,6 +1,5 @@
 // Merges this controller's conditions into the status of a Gateway API object, and keeps what other controllers have
-// written there. Called by status.ts. "Stored" is the status that the API server has now, and "wanted" is what this
-// controller has computed.
+// written there. "Stored" is the status that the API server has now, and "wanted" is what this controller has computed.
 
 import { deepEqual } from '../deep-equal.ts'
 import type { GatewayReference } from '../objects/gateway.ts'

@@ -1,5 +1,5 @@
 // The Gateway API route kinds, and the distinction between request routes (HTTP, gRPC) and stream routes (TLS, TCP,
-// UDP). Used throughout the resolver.
+// UDP).
 
 import type { Listener } from '../objects/gateway.ts'
 

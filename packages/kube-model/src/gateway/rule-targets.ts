@@ -1,4 +1,4 @@
-// Resolves the backendRefs and filters of one Gateway API route rule. Called by rules.ts.
+// Resolves the backendRefs and filters of one Gateway API route rule.
 //
 // Each backendRef becomes a "target": a weighted share of the requests, with the filters of both the rule and the
 // backendRef. If a reference does not resolve, the target gets a `failure`, and its share of the requests fails. The

@@ -1,5 +1,5 @@
 // Resolves the rules of one Gateway API route (matches, filters, backends and timeouts), independently of its parents.
-// Called by route.ts. A `Fault` is the reason and message of a failed status condition.
+// A `Fault` is the reason and message of a failed status condition.
 //
 // Each backendRef of a rule becomes a "target": a weighted share of the requests, with the filters of both the rule and
 // the backendRef. If a reference does not resolve, the target gets a `failure`, and its share of the requests fails.

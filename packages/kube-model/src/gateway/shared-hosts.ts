@@ -3,7 +3,7 @@
 // listener for `*.example.org`. The more specific listener is said to "shadow" the other.
 //
 // The shadowing listener is rejected if the route has a hostname and came first (`findListenerRejections`). Otherwise
-// the route loses the host, and gets a condition that says so (`withShadowedByGateway`). Called by resolve.ts.
+// the route loses the host, and gets a condition that says so (`withShadowedByGateway`).
 
 import { creationTimeMs, printRef } from '../objects/meta.ts'
 import { conditionIfError, shadowedByGatewayType } from './conditions.ts'

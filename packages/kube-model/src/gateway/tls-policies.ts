@@ -1,5 +1,5 @@
 // Resolves BackendTLSPolicies: their status conditions, and the TLS settings for each Service port that they target.
-// Called by the Gateway API resolver (resolve.ts). A `Fault` is the reason and message of a failed status condition.
+// A `Fault` is the reason and message of a failed status condition.
 
 import type { BackendTlsPolicy, GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'

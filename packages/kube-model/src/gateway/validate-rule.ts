@@ -1,4 +1,4 @@
-// Validates the timeouts, retries and filters of one HTTPRoute or GRPCRoute rule. Called by rules.ts.
+// Validates the timeouts, retries and filters of one HTTPRoute or GRPCRoute rule.
 // A `Fault` is the reason and message of a failed status condition.
 
 import type { RouteFilter, RouteRule } from '../objects/gateway-route.ts'

@@ -1,4 +1,4 @@
-// Allocates placeholder IPs to Pods that have none in the manifests. Called by assume-pods.ts.
+// Allocates placeholder IPs to Pods that have none in the manifests.
 
 import type { KubeObject } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'

@@ -1,5 +1,5 @@
 // Decides whether a Pod from a manifest would be an endpoint, and whether it would be ready. A handwritten Pod has no
-// status and is assumed to be running. For a Pod exported from a cluster, its status decides. Called by assume-pods.ts.
+// status and is assumed to be running. For a Pod exported from a cluster, its status decides.
 // Source: k8s.io/endpointslice util (ShouldPodBeInEndpoints), kubelet status (readiness gates).
 
 import type { Pod } from '../objects/pod.ts'

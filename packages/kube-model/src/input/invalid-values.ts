@@ -1,5 +1,5 @@
 // Warns about objects that an API server would reject, but from which a "generator" (of nginx configuration, proxy
-// rules or DNS records) can still produce output. Called by read-item.ts, which has already skipped unusable objects.
+// rules or DNS records) can still produce output.
 
 import { checkMetadata, type ObjectFault, validateByKind } from '../api/check-object.ts'
 import type { DecodedFields } from '../api/decode-fields.ts'

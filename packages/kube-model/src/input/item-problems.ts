@@ -1,4 +1,4 @@
-// Converts the findings about one input object to the errors and warnings that the user sees. Called by read-item.ts.
+// Converts the findings about one input object to the errors and warnings that the user sees.
 // A "protection" is a setting that restricts access, such as source ranges or authentication. If a mistake would
 // disable one, the object is skipped instead of being used without it.
 

@@ -1,6 +1,6 @@
-// Decides which version counts if the input defines an object more than once. Called by `readObjects`. Two versions
-// have the same `identity` if their group, kind, namespace and name are equal. A version `isProtected` if it restricts
-// access, as an Ingress with an IP allow list does.
+// Decides which version counts if the input defines an object more than once. Two versions have the same `identity` if
+// their group, kind, namespace and name are equal. A version `isProtected` if it restricts access, as an Ingress with
+// an IP allow list does.
 
 import type { Problem } from '../problem.ts'
 import { duplicateObjectProblem } from './duplicate-objects.ts'

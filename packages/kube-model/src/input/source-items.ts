@@ -1,6 +1,6 @@
 // Flattens the Kubernetes objects passed to functions such as `generateNginx` into one list. The input may be an
 // object, a list response, YAML or JSON as text or bytes, already parsed manifests, or any nesting of these in arrays
-// and other iterables. Called by `readObjects`.
+// and other iterables.
 
 import { decodeText, type ManifestObject, type Manifests, parseManifests } from '../manifest.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'

@@ -1,7 +1,6 @@
 // Finds the files that an environment of kubewire.yaml (a named set of charts, kustomizations and manifests) may be
-// rendered from, without rendering it. `kubewire diff` and `kubewire up` use them to decide what to render again. The
-// result may have too many files: an extra file only costs time, but a missing one would hide a change. It therefore
-// does not prove that a file was rendered.
+// rendered from, without rendering it. The result may have too many files: an extra file only costs time, but a missing
+// one would hide a change. It therefore does not prove that a file was rendered.
 //
 // A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
 

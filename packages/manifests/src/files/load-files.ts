@@ -1,5 +1,4 @@
-// Turns the paths of `-f` and `-k` into the `Input` that `@kubewire/analysis` takes. Both the command line and
-// `loadManifests` use it.
+// Turns the paths of `-f` and `-k` into the `Input` that `@kubewire/analysis` takes.
 
 import { type Input, InputError, readManifests } from '@kubewire/analysis'
 import { describeSkipped } from '@kubewire/analysis/internal'

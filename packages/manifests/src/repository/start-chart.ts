@@ -1,6 +1,5 @@
 // Starts `helm template` for a release: a chart with the values that a Flux or Argo CD object or kubewire.yaml gives
-// it. start-release.ts and release-renderer.ts call it. It returns before helm finishes, so that several can run in
-// parallel.
+// it. It returns before helm finishes, so that several can run in parallel.
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'

@@ -1,5 +1,5 @@
 // Reads the two parts of a CustomResourceDefinition's version that name fields by JSONPath: `selectableFields`, for
-// field selectors, and `additionalPrinterColumns`, for the table of `kubectl get`. define-custom-kinds.ts calls it.
+// field selectors, and `additionalPrinterColumns`, for the table of `kubectl get`.
 
 import { type ApiObject, type Json, type JsonObject, objectsAt, textAt } from '@kubewire/kube-model/internal/api'
 import { ageColumn, nameColumn, printAge, type TableColumn } from '../kinds/columns.ts'

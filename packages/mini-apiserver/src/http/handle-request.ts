@@ -1,5 +1,4 @@
-// Authorizes an authenticated request and routes it to a resource handler or a non-resource path. `serveRequest` calls
-// it and writes the response.
+// Authorizes an authenticated request and routes it to a resource handler or a non-resource path.
 
 import { ApiStatusError, forbidden, resourceDetails } from '../api-status.ts'
 import { handleNonResourcePath } from '../discovery/handle-plain.ts'

@@ -1,5 +1,5 @@
-// Fills in the default values of a Pod, and of the Pod template of a workload such as a Deployment. The definitions of
-// those kinds call it on each write. Source: kube-apiserver 1.37 `pkg/apis/core/v1/defaults.go`.
+// Fills in the default values of a Pod, and of the Pod template of a workload such as a Deployment. Source:
+// kube-apiserver 1.37 `pkg/apis/core/v1/defaults.go`.
 
 import {
   type ApiObject,

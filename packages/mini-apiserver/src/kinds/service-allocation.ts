@@ -1,6 +1,6 @@
-// Allocates the IP families and cluster IPs of a Service, and then its node ports. The Service kind calls it on each
-// write. `servicePools` has the cluster's Service CIDRs, and knows which addresses stored Services use. Source:
-// kube-apiserver 1.37 `pkg/registry/core/service/storage/alloc.go`.
+// Allocates the IP families and cluster IPs of a Service, and then its node ports. `servicePools` has the cluster's
+// Service CIDRs, and knows which addresses stored Services use. Source: kube-apiserver 1.37
+// `pkg/registry/core/service/storage/alloc.go`.
 //
 // The functions modify the Service's `spec` in place. With `allowsOutOfRange`, they accept addresses outside those
 // CIDRs. It is set for objects loaded directly, such as manifests, which may come from another cluster.

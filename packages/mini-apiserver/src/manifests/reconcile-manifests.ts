@@ -1,5 +1,5 @@
 // Brings the server's objects in line with a set of parsed manifest files: it applies new and changed objects, and
-// deletes those that are no longer declared. `followDirectory` calls it after each scan. It does no file I/O.
+// deletes those that are no longer declared. It does no file I/O.
 //
 // A declaration is an object from a manifest, with its position in the file and a `key` made of its group, kind,
 // namespace and name.

@@ -1,5 +1,5 @@
-// Parses, prints and updates `metadata.managedFields`, which records the manager that owns each field. The create,
-// update and apply handlers use it. Source: structured-merge-diff `merge/update.go`, apiserver `managedfields`.
+// Parses, prints and updates `metadata.managedFields`, which records the manager that owns each field. Source:
+// structured-merge-diff `merge/update.go`, apiserver `managedfields`.
 //
 // A path (`ManagedFieldPath`) identifies one field by its keys in `fieldsV1`, such as `f:spec` followed by `f:type`.
 

@@ -1,5 +1,5 @@
 // Reads the apimachinery types that are messages in protobuf but have a JSON form of their own, such as Time, Quantity
-// and IntOrString. protobuf.ts calls it for the fields of those types.
+// and IntOrString.
 //
 // A `reader` parameter covers exactly one message. A `parent` is positioned at a nested message, which is read from it.
 

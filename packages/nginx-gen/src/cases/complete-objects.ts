@@ -1,6 +1,5 @@
-// Adds the metadata that an API server would set (uid and creation time) to the objects of a test scenario. Used by
-// scenario-objects.ts. Objects are not validated, because some scenarios deliberately contain objects that an API
-// server would reject.
+// Adds the metadata that an API server would set (uid and creation time) to the objects of a test scenario. Objects are
+// not validated, because some scenarios deliberately contain objects that an API server would reject.
 
 import type { KubeObject } from '@kubewire/kube-model'
 

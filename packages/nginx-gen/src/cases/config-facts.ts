@@ -1,5 +1,5 @@
 // Checks a rendered nginx.conf against the `config` assertions of a test scenario: required and forbidden lines, the
-// contents of blocks, the order of servers, and the size. Used by run-ingress-case.ts.
+// contents of blocks, the order of servers, and the size.
 
 import { withoutProtocolPools } from '../generate/nginx-conf/connection-pools.ts'
 import { parseConfig } from '../language/syntax/parse.ts'

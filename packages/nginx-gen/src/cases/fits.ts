@@ -1,5 +1,4 @@
 // Compares actual values with the expected values of a test scenario, which are either literal text or a `/regex/`.
-// Used by the assertions in this directory.
 
 /**
  * Reports whether `actual` equals `expected`, or matches it if `expected` is written as `/regex/` (`/regex/i` ignores

@@ -1,4 +1,4 @@
-// Checks the header assertions of a test scenario against the trace of a simulated request. Used by simulate-probe.ts.
+// Checks the header assertions of a test scenario against the trace of a simulated request.
 
 import { headerRelaxationsOf } from '../generate/routing/gateway-conf/gateway-headers.ts'
 import type { Model } from '../read/model/model.ts'

@@ -1,5 +1,5 @@
 // The file format of Ingress test scenarios, as types and as lists of allowed keys. A scenario describes cluster
-// objects, requests and the expected results. run-ingress-case.ts runs it, for example for `kubewire test`.
+// objects, requests and the expected results.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { anyOf, type CaseKeys } from '@kubewire/kube-model/cases'

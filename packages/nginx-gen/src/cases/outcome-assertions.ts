@@ -1,5 +1,5 @@
 // Compares the outcome of a simulated request with the status, redirect, backend and upstream path that a test scenario
-// expects. Used by simulate-probe.ts.
+// expects.
 //
 // The outcome `answer` is a response from nginx itself, `refused` no response at all, and `proxy` a request to an
 // *upstream*: a Service port with its endpoints. An *echo server* is a test server of the scenario that acts as an

@@ -1,5 +1,5 @@
 // Builds the Kubernetes objects of an Ingress test scenario: those that exist at the start, and those after each of its
-// steps. Used by run-ingress-case.ts.
+// steps.
 
 import { type ConfigMap, type KubeObject, keyOf } from '@kubewire/kube-model'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'

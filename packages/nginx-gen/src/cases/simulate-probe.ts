@@ -1,5 +1,5 @@
-// Checks one request of a test scenario (a "probe") with the nginx simulator. Used by run-ingress-case.ts. Assertions
-// that follow from the configuration alone are evaluated; the others are skipped with a reason.
+// Checks one request of a test scenario (a "probe") with the nginx simulator. Assertions that follow from the
+// configuration alone are evaluated; the others are skipped with a reason.
 //
 // Simulating a request gives a `Trace`: the server and location that nginx picks, its steps, and an `outcome`. The
 // outcome `proxy` is a request to a backend (a Service port). The trace's `decision` lists the backends that may get

@@ -1,5 +1,4 @@
 // Decides when a request of a test scenario must be skipped, because the nginx simulator cannot predict its result.
-// Used by simulate-probe.ts.
 //
 // Simulating a request gives a `Trace`: the server and location that nginx picks, and an `outcome`. The outcome
 // `answer` is a response from nginx itself, `proxy` a request to a backend, and `other` a handler that is not

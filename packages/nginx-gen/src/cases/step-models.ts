@@ -1,6 +1,5 @@
 // Computes what the controller would serve after each step of a test scenario. A step changes the cluster's objects,
-// and the result is a `Model`: the servers, backends and settings from which nginx.conf is generated. Used by
-// run-ingress-case.ts.
+// and the result is a `Model`: the servers, backends and settings from which nginx.conf is generated.
 //
 // All steps run through one `Pipeline`, the controller's incremental translator. It remembers the last good version of
 // each Ingress, and keeps that version in service when an update is rejected.

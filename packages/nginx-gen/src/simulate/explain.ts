@@ -1,5 +1,5 @@
 // Formats the trace of a request that was simulated against an nginx configuration: which blocks it passed through,
-// what decided each step, and which Kubernetes object caused it. Used by `kubewire explain` and in test failures.
+// what decided each step, and which Kubernetes object caused it.
 
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 import type { ConfigNode } from '../language/syntax/node.ts'

@@ -1,5 +1,5 @@
 // Finds the server and location that handle a simulated request in the `Model`, the translated form of a cluster's
-// Ingresses. The simulator itself knows only the blocks of nginx.conf. Used by decide.ts and host-block.ts.
+// Ingresses. The simulator itself knows only the blocks of nginx.conf.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'

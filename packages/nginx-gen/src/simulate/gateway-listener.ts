@@ -1,4 +1,4 @@
-// The rules that decide which Gateway listener receives a simulated request, if any. Called by gateway.ts.
+// The rules that decide which Gateway listener receives a simulated request, if any.
 //
 // A Gateway either has its own address, or uses the "shared address" on which the controller serves Ingresses, and
 // competes with them for requests. A port on the shared address has no `localPort`.

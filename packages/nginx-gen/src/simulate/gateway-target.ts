@@ -1,5 +1,5 @@
 // Traces a request to a Gateway through nginx.conf for one "target": one weighted backendRef of the rule that matched.
-// The target's `action` holds its filters. Called by gateway.ts.
+// The target's `action` holds its filters.
 //
 // In nginx, a Lua router looks the request up in the routing table, picks a target, sets its variables, and jumps to a
 // named location that all routes with equal settings share. Here a TypeScript function stands in for that Lua code.

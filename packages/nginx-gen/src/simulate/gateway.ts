@@ -1,6 +1,6 @@
 // Simulates a request to a Gateway, using the Lua routing table and nginx.conf that ingress-ts would generate. It
 // selects the listener, finds the matching rules, and traces the request once for each weighted backendRef ("target")
-// of the first rule. Called by `simulateController`, and exported from `@kubewire/nginx-gen/gateway`.
+// of the first rule.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { ResolvedListener, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'

@@ -1,5 +1,5 @@
-// Warns about Ingress annotations that look like access rules but restrict nothing, such as an empty `auth-url`. Used
-// by `generateNginx`, which renders nginx.conf from Ingresses. In a warning, `fallback` says what happens instead.
+// Warns about Ingress annotations that look like access rules but restrict nothing, such as an empty `auth-url`. In a
+// warning, `fallback` says what happens instead.
 
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import { isAccessControlKey } from '@kubewire/kube-model/internal'

@@ -1,6 +1,6 @@
 // Builds a replacement ("denial") for an Ingress that may have access rules but would be dropped before translation.
 // The denial rejects the requests for the same paths, which could otherwise reach another, unprotected Ingress. An
-// Ingress is dropped if it is malformed, has an invalid host or path, or has a mistyped class. Called by read-input.ts.
+// Ingress is dropped if it is malformed, has an invalid host or path, or has a mistyped class.
 
 import { groupBy, type Ingress, type IngressPath, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'

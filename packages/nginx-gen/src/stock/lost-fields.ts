@@ -1,6 +1,5 @@
 // Finds the routing fields that an Ingress has "lost": its author wrote them, but misspelled (`hots: a.example`) or at
-// the wrong indentation. Without such a field, the Ingress matches other requests than intended. Called by
-// protections.ts.
+// the wrong indentation. Without such a field, the Ingress matches other requests than intended.
 //
 // `DecodedFields` is the result of checking an object against its schema. It lists the `unknownFields`, and the values
 // of the wrong type (`typeErrors`). A `FieldPathError` is a message with the path to its field.

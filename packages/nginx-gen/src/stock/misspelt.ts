@@ -1,5 +1,5 @@
-// Warns about misspelled annotations and options, which would silently have no effect. Used by `generateNginx`, which
-// renders nginx.conf from Ingresses. Nothing is corrected. In a warning, `fallback` says what happens instead.
+// Warns about misspelled annotations and options, which would silently have no effect. Nothing is corrected. In a
+// warning, `fallback` says what happens instead.
 
 import { type Ingress, nearestWord, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { misspeltOptionWarnings } from '@kubewire/kube-model/internal'

@@ -1,5 +1,4 @@
-// The state that the web UI's analysis keeps for one version of the input. create-engine.ts builds it, and traces.ts
-// and problems.ts read it.
+// The state that the web UI's analysis keeps for one version of the input.
 
 import type { Input, ProxySettings } from '@kubewire/analysis'
 import type { ClusterDns } from '@kubewire/analysis/internal'

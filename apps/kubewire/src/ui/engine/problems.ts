@@ -1,5 +1,5 @@
 // Collects the problems that the simulated DNS server, kube-proxy and ingress controller find in the input, for the web
-// UI's Findings view. create-engine.ts calls it.
+// UI's Findings view.
 
 import { type ClusterDns, proxyOptionsOf } from '@kubewire/analysis/internal'
 import { buildRuleset } from '@kubewire/iptables-gen'

@@ -1,5 +1,4 @@
-// Builds the card (a box in the web UI's trace diagram) for an iptables chain that a packet visited. connection-path.ts
-// calls it.
+// Builds the card (a box in the web UI's trace diagram) for an iptables chain that a packet visited.
 
 import { printSaveRule, type Rule, type Ruleset } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'

@@ -1,5 +1,4 @@
-// Reads the response code and records from the trace of a DNS query, and describes them for the web UI. name-path.ts
-// calls it.
+// Reads the response code and records from the trace of a DNS query, and describes them for the web UI.
 
 import type { QueryExplanation } from '@kubewire/dns-core'
 

@@ -1,5 +1,5 @@
 // The parts that the web UI's two diagrams of an HTTP request share: the cards of the request, the backends and nginx's
-// own response, and the headline. url-path.ts (Ingress) and gateway-result.ts (Gateway API) call it.
+// own response, and the headline.
 //
 // A `Trace` lists the steps that the simulated nginx took, and a `Decision` classifies the result, such as `proxied` or
 // `denied`.

@@ -1,5 +1,5 @@
 // Sums up a packet's trace through kube-proxy's iptables rules as a headline, such as "Reaches one of 3 endpoints",
-// with remarks. A trace has several outcomes if a rule picks an endpoint at random. connection-path.ts calls it.
+// with remarks. A trace has several outcomes if a rule picks an endpoint at random.
 
 import type { Outcome, Trace } from '@kubewire/iptables-gen'
 import { joinHostPort } from '@kubewire/kube-model'

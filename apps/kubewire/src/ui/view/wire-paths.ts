@@ -1,5 +1,5 @@
-// Computes the SVG paths of the wires (lines) between the cards (boxes) of the web UI's trace diagram. layout-path.ts
-// calls it for both of its layouts: columns from left to right, and a single stack. Sizes are in CSS pixels.
+// Computes the SVG paths of the wires (lines) between the cards (boxes) of the web UI's trace diagram. Sizes are in CSS
+// pixels.
 
 /** A card's top left corner and size. It is highlighted if the traced request passes it, and otherwise dimmed. */
 interface CardBounds {

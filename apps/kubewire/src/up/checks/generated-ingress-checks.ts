@@ -1,4 +1,4 @@
-// Generates the checks of `kubewire up` for one of the user's Ingresses. Called by any-cluster.ts.
+// Generates the checks of `kubewire up` for one of the user's Ingresses.
 //
 // A check is a command and its expected output. `isInTour` means that it may also be printed after startup, for the
 // user to try. The commands run in `outside`, the network namespace of a client outside the demo cluster. The backends

@@ -1,4 +1,4 @@
-// Generates the checks of `kubewire up` for one of the user's Services. Called by any-cluster.ts.
+// Generates the checks of `kubewire up` for one of the user's Services.
 //
 // A check is a command and its expected output. `isInTour` means that it may also be printed after startup, for the
 // user to try. The commands run in `client`, the network namespace of a Pod in the demo cluster. A check with

@@ -1,6 +1,6 @@
 // Finds connections that break after routing, for example because of a wrong port, a selector that matches no Pod, or a
 // client without cluster DNS. It follows each connection on both sides of the diff (the old and the new input) with the
-// engine of `kubewire explain`. Called by `diff` and try-fixes.ts.
+// engine of `kubewire explain`.
 //
 // An "answer" is the result of one connection on one side. Its outcome is `admitted` if the connection works.
 // `classifyDifference` compares two answers and picks the section of the report, such as `cut` for a connection that

@@ -1,5 +1,5 @@
 // Compares external access that does not go through HTTP routing: load balancers, node ports, host ports and TCP/UDP
-// listeners. Called by `diff`.
+// listeners.
 //
 // The two sides are the old and the new input. For each port, sample clients are tried on both sides. An answer says
 // whether one side admits a client, and a finding is a difference between the two answers. Its `section` in the report

@@ -1,6 +1,6 @@
 // Builds the example (`Witness`) with which `kubewire diff` demonstrates a change in HTTP access: the request, its
-// client, and the changed objects that may be the cause. Called by request-entries.ts. `inputs` are the old and the new
-// manifests, and an "answer" is the result of the request with one of them.
+// client, and the changed objects that may be the cause. `inputs` are the old and the new manifests, and an "answer" is
+// the result of the request with one of them.
 
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'

@@ -1,5 +1,5 @@
 // Compares what the NetworkPolicies of each single workload allow on the two sides of a diff (the old and the new
-// input). Called by connections.ts.
+// input).
 //
 // Each change becomes an entry of the report. `classifyDifference` compares the old and the new answer (whether that
 // side allows the connection), and picks the entry's `section`, such as `cut`. The entry is headed by its `subject` and

@@ -1,6 +1,6 @@
 // Sends the same requests from the same clients to both sides of a diff (the old and the new configuration), and passes
 // each pair of answers to `classifyDifference`, which reports how they differ as findings. An entry point is an Ingress
-// class or Gateway that receives a request. Used by `diff` and `ingress compare`.
+// class or Gateway that receives a request.
 //
 // A network path (`AccessPath`) is one way from a client through an entry point, with the source ranges and credentials
 // that it requires. It is not a URL path. `evaluateClientAccess` gives the result for one client over a list of such

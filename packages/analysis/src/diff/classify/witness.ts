@@ -1,5 +1,5 @@
 // Builds the example (`Witness`) that demonstrates an entry of a diff: a client, its request, the old and the new
-// result, the fields that changed, and a command to reproduce it. Used by diff/access and `ingress compare`.
+// result, the fields that changed, and a command to reproduce it.
 
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'

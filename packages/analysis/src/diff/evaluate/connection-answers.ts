@@ -1,5 +1,5 @@
 // Determines for `diff` whether a client's connection reaches a backend (an `AccessAnswer`), either from the steps that
-// `explain` followed or from the endpoints of a Service port. Called by access/broken-connections.ts.
+// `explain` followed or from the endpoints of a Service port.
 
 import { refOf, type Service } from '@kubewire/kube-model'
 import { decidingHop, doubtfulHops, type EngineHop, type Hop, verdictOf } from '../../engine/hop.ts'

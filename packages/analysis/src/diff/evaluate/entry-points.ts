@@ -1,6 +1,6 @@
 // Determines which entry points (Ingress classes and Gateways) may receive a request on one side of a diff (the old or
 // the new input), and the network paths through each. A network path (`AccessPath`) has the result of a request, with
-// the source ranges and credentials that it requires. Called by access/requests.ts.
+// the source ranges and credentials that it requires.
 //
 // An entry point is either simulated, or evaluated from the API specification alone:
 //

@@ -1,6 +1,5 @@
 // Evaluates NetworkPolicies for one side of a diff, which is the old or the new manifests. `evaluatePoliciesAtBothEnds`
 // checks both ends of a connection to a Service port, and `createPodPolicyEvaluator` checks one end of any connection.
-// Called by access/connections.ts.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { type Callee, evaluatePolicyAccess } from '../../engine/policy/connections.ts'

@@ -1,5 +1,5 @@
 // Lists the ports that one side of a diff (the old or the new manifests) exposes outside the cluster: load balancers,
-// node ports, external IPs, host ports and TCP/UDP listeners. Called by access/ports.ts.
+// node ports, external IPs, host ports and TCP/UDP listeners.
 
 import { joinHostPort, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import {

@@ -1,5 +1,5 @@
 // Lists the details of a simulated request: the headers and settings that do not affect access, but whose changes
-// `diff` still reports. Called by simulated-paths.ts.
+// `diff` still reports.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model, Trace } from '@kubewire/nginx-gen'

@@ -1,6 +1,6 @@
 // Describes the Ingress rule or Gateway API route rule that a simulated request matched, in the same form for both, so
 // that `diff` can compare one with the other. `guards` are protections, such as TLS, whose loss `diff` reports.
-// `details` are settings that do not affect access. Called by simulated-paths.ts.
+// `details` are settings that do not affect access.
 
 import { type ClusterSnapshot, type Ingress, keyOf, printGoDuration, printRef, refOf } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'

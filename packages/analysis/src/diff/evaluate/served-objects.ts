@@ -1,6 +1,6 @@
 // Determines which Ingresses, Gateways and routes the simulated controllers serve on one side of a diff (the old or the
 // new input). A controller's `translation` has the objects that it accepted and refused, its problems, and as `value`
-// its model of the nginx configuration. Called by entry-points.ts and the search for unsimulated changes.
+// its model of the nginx configuration.
 
 import { type Ingress, keyOf, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'

@@ -1,5 +1,5 @@
 // Finds the Ingress classes and Gateway listeners that receive a request according to the API specification alone,
-// without simulating a controller. A side is the old or the new input of a diff. Called by entry-points.ts.
+// without simulating a controller. A side is the old or the new input of a diff.
 
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type ResolvedGateway } from '@kubewire/kube-model/gateway'

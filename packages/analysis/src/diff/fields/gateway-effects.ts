@@ -1,5 +1,5 @@
 // Compares the aspects of Gateway API objects that sample requests do not show: their fields, their errors, and which
-// hosts move between Ingresses and routes. Called by `diffIngress`.
+// hosts move between Ingresses and routes.
 
 import { printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewayRoute, gatewayKindOf } from '@kubewire/kube-model/gateway'

@@ -1,6 +1,6 @@
 // Lists the errors of Gateway API objects in one input, so that `kubewire diff` can report those that a change causes
 // or fixes. They come from ingress-ts (Kubewire's controller, which is simulated), from a route's `parentRefs`, and
-// from the CRD schemas. Called by gateway-effects.ts.
+// from the CRD schemas.
 
 import { printRef } from '@kubewire/kube-model'
 import { type GatewayKind, gatewaySchemaFaults } from '@kubewire/kube-model/gateway'

@@ -1,6 +1,6 @@
 // Describes the limits of comparing Gateway API routes, as lines for the "not compared" list of `kubewire diff`. A side
 // is the old or the new input, and its `model` is the nginx configuration that the simulated controller derives from
-// it. In a migration between Ingress and Gateway API, only one side has Ingresses. Called by gateway-effects.ts.
+// it. In a migration between Ingress and Gateway API, only one side has Ingresses.
 
 import { deepEqual, type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { settings } from '@kubewire/nginx-gen'

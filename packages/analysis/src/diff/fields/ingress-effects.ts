@@ -1,7 +1,7 @@
 // Compares what an ingress controller does with the old and the new objects: the backend and settings of every path of
 // every host, over HTTP and, if the host has TLS, over HTTPS. A `Model` holds the nginx servers and backends that the
 // controller derives from the objects. Each model is flattened into "effects", which pair a request or setting
-// (`question`) with its result (`answer`), and the two lists are compared. Called by `diffIngress`.
+// (`question`) with its result (`answer`), and the two lists are compared.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'

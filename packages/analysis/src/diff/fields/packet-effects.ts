@@ -1,6 +1,6 @@
 // Simulates packets through kube-proxy's rules for one Service port, so that `diffProxy` can compare their outcomes
 // before and after a change. Each result is an effect: a packet (`question`), such as `tcp to 10.96.4.4:80 from a pod`,
-// with its outcome (`answer`). Called by proxy-effects.ts.
+// with its outcome (`answer`).
 
 import { type PortView, type ProxyOptions, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
 import {

@@ -1,7 +1,7 @@
-// Compares how kube-proxy handles the Services of two inputs. Called by `diffProxy`. It simulates a packet to every
-// address of every Service port, from a Pod and from outside, in both IP families. It also compares the settings that
-// one packet does not show: affinity, source ranges and traffic policies. Each result is an effect, which pairs a
-// packet or setting (`question`) with its outcome (`answer`).
+// Compares how kube-proxy handles the Services of two inputs. It simulates a packet to every address of every Service
+// port, from a Pod and from outside, in both IP families. It also compares the settings that one packet does not show:
+// affinity, source ranges and traffic policies. Each result is an effect, which pairs a packet or setting (`question`)
+// with its outcome (`answer`).
 
 import { buildRuleset, type PortView, type ProxyOptions } from '@kubewire/iptables-gen'
 import {

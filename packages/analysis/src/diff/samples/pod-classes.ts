@@ -1,6 +1,6 @@
 // Chooses the sample Pods for comparing the NetworkPolicies of two inputs (the old and the new side): a few from each
 // group of Pods that the policies' selectors distinguish. It uses workloads of the input where possible, and otherwise
-// a synthetic Pod with exactly the selected labels. Called by policy-checks.ts.
+// a synthetic Pod with exactly the selected labels.
 
 import { type Labels, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/known-pods.ts'

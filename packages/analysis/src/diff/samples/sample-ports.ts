@@ -1,5 +1,5 @@
 // Chooses the ports on which `diff` tests a connection against the NetworkPolicies of the old and the new input (the
-// two sides). Ports that the rules treat alike need only one sample. Called by policy-checks.ts.
+// two sides). Ports that the rules treat alike need only one sample.
 
 import { declaredPorts } from '../../input/pod-ports.ts'
 import type { PolicyRule } from '../../policy/network-policy.ts'

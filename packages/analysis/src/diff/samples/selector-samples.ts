@@ -1,6 +1,5 @@
 // Chooses sample labels and namespaces for the selectors of a NetworkPolicy, so that `diff` can test a Pod on each side
-// of a selector. For example, `tier NotIn (db)` gives no labels, which matches, and `tier=db`, which does not. Called
-// by pod-classes.ts and policy-checks.ts.
+// of a selector. For example, `tier NotIn (db)` gives no labels, which matches, and `tier=db`, which does not.
 
 import type { LabelSelector, Labels } from '@kubewire/kube-model'
 import { selectsLabels } from '../../policy/network-policy.ts'

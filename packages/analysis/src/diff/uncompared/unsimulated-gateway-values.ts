@@ -1,5 +1,5 @@
 // Picks the fields of Gateway API objects that can affect access, but whose effect the sample requests of
-// `kubewire diff` do not show. `coverage` says which objects those requests exercised. Called by unsimulated.ts.
+// `kubewire diff` do not show. `coverage` says which objects those requests exercised.
 //
 // Each value is keyed by a field path or annotation name, and is only tested for equality between the old and the new
 // input. `undefined` means that it need not be compared.

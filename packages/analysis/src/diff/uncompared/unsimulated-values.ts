@@ -1,5 +1,5 @@
 // Picks the ingress-nginx annotations and ConfigMap keys that `kubewire diff` must compare as written, because its
-// sample requests do not show their effect. Called by unsimulated.ts and unsimulated-gateway-values.ts.
+// sample requests do not show their effect.
 //
 // @kubewire/nginx-gen gives each known annotation and key an access impact: `harmless` if it cannot affect access, or
 // `simulated` if sample requests show its effect. Any other or unknown setting is assumed to affect access.

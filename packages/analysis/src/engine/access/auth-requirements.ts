@@ -1,5 +1,5 @@
 // Derives the authentication requirements of a request from its nginx simulation, or from an HTTPRoute's filters.
-// It also prepares the simulation, so that a request reaches every check. Shared by `diff` and `explain`.
+// It also prepares the simulation, so that a request reaches every check.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { RouteFilter } from '@kubewire/kube-model/gateway'

@@ -1,5 +1,5 @@
 // Checks the external authentication (`auth-url`) of an Ingress for `explain`: whether the auth Service can answer the
-// subrequest, and whether a client can reach the sign-in page. Called from nginx-access.ts.
+// subrequest, and whether a client can reach the sign-in page.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'

@@ -1,5 +1,4 @@
 // Models an external client (network, address and credentials) and the authentication that a route requires of it.
-// Shared by `explain`, `diff` and `ingress compare`.
 
 import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'

@@ -1,4 +1,4 @@
-// Matches a request against the HTTPRoute and GRPCRoute rules of a Gateway's listeners. Used by `explain` and `diff`.
+// Matches a request against the HTTPRoute and GRPCRoute rules of a Gateway's listeners.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import {

@@ -1,6 +1,6 @@
 // Routes a request to an Ingress whose controller is not simulated, using only what the Ingress specification
-// guarantees. Used by `explain` and `diff`. An Ingress's default backend counts as a rule with the `pathType`
-// `default`. `rankHostMatch` is 0 for an exact host, higher for a weaker match, and undefined for none.
+// guarantees. An Ingress's default backend counts as a rule with the `pathType` `default`. `rankHostMatch` is 0 for an
+// exact host, higher for a weaker match, and undefined for none.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { unsimulated } from '../../cluster/doubt-reason.ts'

@@ -1,5 +1,5 @@
 // Explains why a Service port has no ready endpoint: a wrong selector, a workload without Pods, a Pod that is not
-// ready, or a mismatched port name. Used by `explain` and `--probe`.
+// ready, or a mismatched port name.
 
 import { type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { notInInput } from '../../cluster/doubt.ts'

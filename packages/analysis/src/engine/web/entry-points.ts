@@ -1,5 +1,5 @@
 // Lists the *entry points* for a request, which are the Ingress classes and Gateways that could take it, and chooses
-// among them. The steps of `explain` use this to schedule their next step.
+// among them.
 
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'

@@ -1,6 +1,6 @@
 // The built-in functions of expr-lang, the expression language of the `view` and `template` plugins. Only those for
-// strings, numbers, lists and maps are implemented. evaluate.ts calls them. CoreDNS uses the Go library of that name,
-// so the functions are modelled on Go's.
+// strings, numbers, lists and maps are implemented. CoreDNS uses the Go library of that name, so the functions are
+// modelled on Go's.
 
 /** A runtime value of an expression. */
 export type ExpressionValue =

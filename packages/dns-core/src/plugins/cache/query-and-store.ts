@@ -1,5 +1,4 @@
-// Queries the plugins after `cache` and stores their reply. cache.ts calls it for a miss, and serve-item.ts to refresh
-// an item.
+// Queries the plugins after `cache` and stores their reply.
 
 import type { Context } from '../../chain/plugin.ts'
 import type { Name } from '../../message/name.ts'

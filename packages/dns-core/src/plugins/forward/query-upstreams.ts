@@ -1,6 +1,6 @@
 // Sends one query to the upstreams of a `forward` directive, applying its policy, retries and failover.
-// shared-exchanges.ts calls it. Queries that wait for an upstream share a memory budget, so that an unresponsive
-// upstream cannot exhaust the process's memory.
+// Queries that wait for an upstream share a memory budget, so that an unresponsive upstream cannot exhaust the
+// process's memory.
 
 import type { ExchangeResult, Ports } from '../../chain/ports.ts'
 import { foldName } from '../../message/name.ts'

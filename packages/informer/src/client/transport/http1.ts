@@ -1,5 +1,4 @@
-// Implements `HttpConnection` over HTTP/1.1. dial.ts uses it for plain HTTP, and for servers and proxies that do not
-// offer HTTP/2.
+// Implements `HttpConnection` over HTTP/1.1.
 
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http'
 import type { Socket } from 'node:net'

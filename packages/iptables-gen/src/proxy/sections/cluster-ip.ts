@@ -1,5 +1,4 @@
-// Generates the rule in nat KUBE-SERVICES that matches traffic to a cluster IP. registry.ts lists it with the other
-// rule generators.
+// Generates the rule in nat KUBE-SERVICES that matches traffic to a cluster IP.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, clusterChainName, localChainName } from '../chain-names.ts'

@@ -1,5 +1,4 @@
-// Generates the rules in nat KUBE-SERVICES that match traffic to a Service's `externalIPs`. registry.ts lists them with
-// the other rule generators.
+// Generates the rules in nat KUBE-SERVICES that match traffic to a Service's `externalIPs`.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChainName } from '../chain-names.ts'

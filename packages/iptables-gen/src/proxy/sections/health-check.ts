@@ -1,5 +1,5 @@
 // Generates the rule in filter KUBE-NODEPORTS that accepts traffic to a health check node port, whether or not the
-// Service has endpoints. registry.ts lists it with the other rule generators.
+// Service has endpoints.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'

@@ -1,5 +1,5 @@
 // Generates the static rules for masquerading: KUBE-MARK-MASQ marks a packet, and KUBE-POSTROUTING masquerades marked
-// packets. registry.ts lists them with the other rule generators.
+// packets.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'

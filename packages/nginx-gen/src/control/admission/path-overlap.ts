@@ -1,5 +1,5 @@
-// The admission webhook's check that no other Ingress already defines the same host and path. admit-ingress.ts calls
-// it. A `COMPAT` comment marks behaviour that exists only to match ingress-nginx.
+// The admission webhook's check that no other Ingress already defines the same host and path. A `COMPAT` comment marks
+// behaviour that exists only to match ingress-nginx.
 
 import { type ClusterSnapshot, groupBy, type Ingress, keyOf, type ObjectRef, objectKey } from '@kubewire/kube-model'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'

@@ -1,5 +1,5 @@
 // Predicts which directives of a snippet (raw nginx configuration in an annotation) nginx will reject because of the
-// directives around them: duplicates, and locations that cannot be nested. Used by snippet-faults.ts.
+// directives around them: duplicates, and locations that cannot be nested.
 
 import { directiveRule } from '../../language/syntax/directives.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'

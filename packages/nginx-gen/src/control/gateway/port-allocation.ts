@@ -1,4 +1,4 @@
-// Allocates the ports on which nginx listens for Gateways that have their own address. Used by services.ts.
+// Allocates the ports on which nginx listens for Gateways that have their own address.
 //
 // A listener's *socket* is its Gateway and port, written `shop/web:443`, with `/UDP` appended for UDP. Each socket gets
 // a *local port*, on which nginx listens in the controller's Pods. TLS listeners that share a port with HTTPS get a

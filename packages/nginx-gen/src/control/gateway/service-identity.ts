@@ -1,5 +1,4 @@
-// Names and recognizes the Services that the controller creates to give a Gateway its own address. Shared by the code
-// that plans these Services, their EndpointSlices and their ports, and by the code that writes a Gateway's status.
+// Names and recognizes the Services that the controller creates to give a Gateway its own address.
 
 import type { ConfigMap, EndpointSlice, Service, ServicePort } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'

@@ -1,6 +1,5 @@
 // Assembles a `Model`, the translated cluster with its servers, backends and Gateways, from the tables that the stages
-// of the controller's pipeline have filled. A table with a single value stores it under the key `''`. Used by
-// base-config-stages.ts.
+// of the controller's pipeline have filled. A table with a single value stores it under the key `''`.
 //
 // There are three models: of nginx.conf, of the separate nginx for TCP and UDP ports (*streams*), and of the whole
 // cluster. Most hosts and routes are not in nginx.conf, but in the routing table. An `extension` is the user's

@@ -1,5 +1,5 @@
-// Chooses which version of an Ingress is translated into nginx configuration. version-stages.ts calls this for each
-// Ingress. The first usable version in this order wins:
+// Chooses which version of an Ingress is translated into nginx configuration. The first usable version in this order
+// wins:
 //
 // 1. `wanted`: the current version, as it is in the cluster, unless it is invalid or quarantined (rejected by nginx).
 // 2. `last-good`: the last version that nginx accepted, unless it lacks a protection of the current one.

@@ -1,7 +1,6 @@
 // The pipeline stages that render Gateway API routes into the routing table, which nginx's Lua router reads from shared
 // memory. The table has one entry for each combination of listener port (`socket`), listener hostname and route
-// hostname. A large entry is split into parts, so that a change rewrites only a few of them. Used by
-// gateway-route-stages.ts.
+// hostname. A large entry is split into parts, so that a change rewrites only a few of them.
 //
 // The pipeline recomputes only what has changed: a stage is a function that runs once for each key in its `dirtyKeys`
 // set. A `graph.table` passes values between stages. `put` adds a value under a key, and `getAllUntracked` lists the

@@ -1,5 +1,5 @@
 // Stores each Gateway API route with its final status conditions in `tables.routesWithStatus`, and reports the route's
-// errors. gateway-route-stages.ts calls this for every route.
+// errors.
 //
 // The controller computes incrementally, with a `graph` of tables and stages. A stage is a function that runs for one
 // key, and runs again when a table entry that it has read changes. GRPCRoutes need a stage of their own, `grpc-ties`,

@@ -1,5 +1,5 @@
 // Translates one *group*, a set of Ingresses that can affect each other, into nginx servers and backends. The results
-// are published in the pipeline's tables (`outputs`). ingress-stages.ts calls this for each group that has changed.
+// are published in the pipeline's tables (`outputs`).
 //
 // Most groups become entries of the routing table. A group that needs a server block or a stream block goes into the
 // *base configuration* (nginx.conf) instead.

@@ -1,6 +1,5 @@
 // Finds the Ingresses that nginx rejects by running `nginx -t` on batches of them, guided by its error message. The
 // usual cause is a snippet: raw nginx configuration in an annotation such as `configuration-snippet`.
-// ../sync/find-rejected.ts calls it.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { snippetVariables } from '../../read/annotations/variables.ts'

@@ -1,5 +1,4 @@
-// Decides whether an Ingress has changed. Used by the quarantine, which lists the Ingresses that nginx has rejected and
-// serves their last good versions instead.
+// Decides whether an Ingress has changed.
 
 import { deepEqual, type Ingress } from '@kubewire/kube-model'
 

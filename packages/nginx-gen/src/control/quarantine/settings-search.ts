@@ -1,5 +1,5 @@
 // Helpers for finding the key of the main ConfigMap that nginx rejects, by testing configurations with some of the
-// keys, and for deciding whether that key may be dropped. Used by ../sync/find-rejected.ts and ../../legacy/recover.ts.
+// keys, and for deciding whether that key may be dropped.
 
 import { compareText, type Ingress } from '@kubewire/kube-model'
 import { findSettingDefinition } from '../../read/config-map/parse.ts'

@@ -1,7 +1,6 @@
 // Finds the Ingress rules that match a session (a request that is still open, such as a WebSocket), each with a check
-// of whether it would still admit the client. reauthorize-session.ts uses them to re-authorize the session after a
-// configuration change. The `session` parameter is what nginx recorded about the request, and `config` is the current
-// configuration.
+// of whether it would still admit the client. The `session` parameter is what nginx recorded about the request, and
+// `config` is the current configuration.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { regexLiteralPrefix } from '../../language/values/literal-start.ts'

@@ -1,6 +1,6 @@
 // Checks whether a location of an Ingress would still admit the client of a session (a request that is still open, such
-// as a WebSocket). ingress-rules.ts calls this after a configuration change. `session` is what nginx recorded about the
-// request, and the other arguments come from the current configuration.
+// as a WebSocket). `session` is what nginx recorded about the request, and the other arguments come from the current
+// configuration.
 
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
 import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'

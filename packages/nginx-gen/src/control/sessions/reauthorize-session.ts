@@ -1,5 +1,4 @@
 // Re-authorizes an open session (a WebSocket, a gRPC stream, a TCP connection) after a configuration change.
-// worker-answers.ts calls it for each session that an nginx worker reports.
 //
 // A session's *owner* is the Ingress or route that accepted it, or has since taken it over. In outline, a session
 // continues if nginx would still admit its client, and either would send it to the same Service or still has a matching

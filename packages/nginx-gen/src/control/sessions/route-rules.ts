@@ -1,6 +1,5 @@
 // Finds the HTTPRoute and GRPCRoute rules that match an open request, such as a gRPC stream, and checks whether each
-// would still admit its client. reauthorize-session.ts uses them to re-authorize the request after a configuration
-// change.
+// would still admit its client.
 //
 // A *session* is such an open request, as the nginx worker recorded it. Its *owner* is the route that accepted it, and
 // its `rulePath` is the path of the route match that nginx chose then. `SessionRules` looks up the current

@@ -1,5 +1,5 @@
 // Checks whether one target (a backend with its filters) of an HTTPRoute or GRPCRoute rule still admits the client of a
-// *session*: an open request, such as a gRPC stream. route-rules.ts calls it for the rules that match the request.
+// *session*: an open request, such as a gRPC stream.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'

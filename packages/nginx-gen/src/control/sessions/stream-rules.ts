@@ -1,5 +1,5 @@
 // Finds the TLSRoutes, TCPRoutes, UDPRoutes and SSL passthrough Ingresses that match an open TCP connection or UDP flow
-// (a "session"). After a configuration change, reauthorize-session.ts uses them to decide whether it may stay open.
+// (a "session").
 //
 // Each match is a `MatchingRule`, or "candidate". Its `whyDenied` returns why the client would now be denied, or
 // `undefined` if it is admitted. `isCertain` is always true here, because no match depends on a header or a regex. The

@@ -1,4 +1,4 @@
-// Records a rendered state of the cluster as accepted, once nginx serves it. Called by synchronizer.ts.
+// Records a rendered state of the cluster as accepted, once nginx serves it.
 //
 // The pipeline translates the cluster's objects into key-value tables. To *commit* a value is to record it as handled,
 // and a table's `uncommittedChanges()` lists the entries that differ from their committed value.

@@ -1,5 +1,4 @@
-// Sends routes, endpoints and certificates to nginx's shared memory, and writes the files that they refer to. Used by
-// synchronizer.ts.
+// Sends routes, endpoints and certificates to nginx's shared memory, and writes the files that they refer to.
 //
 // The pipeline, which computes this data from the cluster's objects, keeps it in tables that track their changes. After
 // a push, the pushed values are *committed*, so a table's uncommitted changes are what nginx has not received yet.

@@ -1,5 +1,5 @@
 // Finds the key of the controller's main ConfigMap that makes `nginx -t` fail, so that it can be *quarantined*: its
-// value is ignored, and its *last good* value (the last that nginx accepted) applies. Called by find-rejected.ts.
+// value is ignored, and its *last good* value (the last that nginx accepted) applies.
 //
 // `nginx -t` also fails for reasons such as a full disk, so bisection yields only a suspect. The suspect is *confirmed*
 // if the test fails with the key and passes without it.

@@ -1,4 +1,4 @@
-// Renders the stream servers for TLSRoutes that share a port with HTTPS listeners. Called by stream.ts.
+// Renders the stream servers for TLSRoutes that share a port with HTTPS listeners.
 //
 // A connection passes through two stream servers, called hops. The first hop reads the SNI name, and forwards the
 // connection to the HTTPS server or, for the name of a TLSRoute, to the second hop. It adds a PROXY protocol header to

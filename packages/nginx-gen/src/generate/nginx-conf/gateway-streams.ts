@@ -1,5 +1,4 @@
-// Renders the stream servers for the TLS, TCP and UDP listeners of Gateways. Called by stream.ts; the SSL passthrough
-// code reuses the source ranges and the connect timeout.
+// Renders the stream servers for the TLS, TCP and UDP listeners of Gateways.
 //
 // A "target" is a weighted backendRef of a route. `port` is the port in the Gateway's listener, and `localPort` is the
 // one on which nginx listens for it.

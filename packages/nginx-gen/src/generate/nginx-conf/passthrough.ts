@@ -1,4 +1,4 @@
-// Renders the stream servers for SSL passthrough. Called by stream.ts.
+// Renders the stream servers for SSL passthrough.
 //
 // A connection crosses up to two stream servers, called *hops*. The first hop listens on the HTTPS port and routes by
 // SNI name, either to nginx's own HTTPS server on loopback or to a second hop. It adds a PROXY protocol header, from

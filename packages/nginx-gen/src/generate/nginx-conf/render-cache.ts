@@ -1,4 +1,4 @@
-// Decides which results of the previous rendering of nginx.conf are still valid. Called by render-model.ts.
+// Decides which results of the previous rendering of nginx.conf are still valid.
 //
 // The `Model` is the translated Ingresses and settings. A location's `features` are its parsed annotations, and
 // `extraFamilies` are the annotations that a user's plug-in (an extension) adds.

@@ -1,5 +1,4 @@
-// Encodes the endpoints of a TCP backend as DNS names, so that nginx fails over between them. Called by
-// stream-tables.ts.
+// Encodes the endpoints of a TCP backend as DNS names, so that nginx fails over between them.
 //
 // After a failed connect, nginx tries another address only if the target is a DNS name with several addresses. So if
 // several endpoints have the same port, each target is a name that encodes a group of their addresses in hexadecimal:

@@ -1,5 +1,5 @@
 // Encodes the source ranges of a TCP or UDP port as the rows of a `.ranges` file, in which the controller's njs (nginx
-// JavaScript) script looks up a client's address. Called by stream-tables.ts.
+// JavaScript) script looks up a client's address.
 //
 // The rows are sorted, disjoint ranges, each as its last and first address in hexadecimal. Allowing 10.0.0.0/8 gives
 // `allow4-0affffff allow4-0a000000`. The other prefixes are `allow6`, `deny4` and `deny6`.

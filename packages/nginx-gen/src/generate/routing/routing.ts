@@ -1,5 +1,5 @@
 // Builds the routing table, from which the Lua router serves hosts without a `server` block. Also collects the settings
-// classes that the routes use. Used by base-config.ts and by the controller's pipeline.
+// classes that the routes use.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { ConfigNode } from '../../language/syntax/node.ts'

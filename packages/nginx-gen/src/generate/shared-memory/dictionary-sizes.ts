@@ -1,5 +1,4 @@
-// Computes the sizes of nginx's Lua shared dictionaries from the data that they must store. The controller uses
-// them to grow a dictionary beyond its size in the ConfigMap key `lua-shared-dicts`.
+// Computes the sizes of nginx's Lua shared dictionaries from the data that they must store.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { bytesOf } from '../../language/values/values.ts'

@@ -1,7 +1,6 @@
-// Splits nginx configuration text into statements, with exactly nginx's rules for quotes, escapes and comments. Used by
-// the parser and to validate annotation values. It does not interpret directives. The body of a block such as
-// `content_by_lua_block` is Lua and not nginx syntax, so the caller must skip it.
-// Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token.
+// Splits nginx configuration text into statements, with exactly nginx's rules for quotes, escapes and comments. It does
+// not interpret directives. The body of a block such as `content_by_lua_block` is Lua and not nginx syntax, so the
+// caller must skip it. Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token.
 
 /**
  * One statement: a directive (`simple`), the start or end of a block, a comment, the end of the text, or an error.

@@ -1,6 +1,5 @@
 // Detects version mismatches of the OWASP core rule set (CRS) for ModSecurity, and provides the messages about them.
-// Debian packages version 3, whereas ingress-nginx 1.15 ships version 4. Used when annotations and the ConfigMap are
-// read, and by `kubewire audit`.
+// Debian packages version 3, whereas ingress-nginx 1.15 ships version 4.
 // Source: crs-setup.conf.example and rules/ of 3.3.7 and 4.22.0.
 
 /** The CRS version in the container image of ingress-ts, this project's ingress controller. */

@@ -1,6 +1,5 @@
 // Matches a client address against lists of CIDRs, as nginx's `allow` and `deny` directives do. The controller
-// (control/sessions/) uses this to decide whether an open session, such as a WebSocket, is still allowed. The
-// routing table generator and the offline analysis use it too.
+// (control/sessions/) uses this to decide whether an open session, such as a WebSocket, is still allowed.
 
 import { type Cidr, type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'

@@ -1,5 +1,4 @@
 // Parses the annotations `affinity` and `session-cookie-*`, which pin a client to one endpoint with a cookie.
-// registry.ts lists this family (group of related annotations).
 // Source: ingress-nginx 1.15 annotations/sessionaffinity.
 
 import type { ValueParser } from '../../language/values/value-parser.ts'

@@ -1,7 +1,6 @@
-// The annotations `auth-keepalive*`, which reuse connections to an external auth service. Used by external-auth.ts and
-// external-auth-render.ts. nginx's `auth_request` does not keep connections alive, so Lua sends the auth subrequest
-// instead. Lua cannot send subrequests under HTTP/2, so `use-http2` must be off.
-// Source: ingress-nginx 1.15 annotations/authreq, template shouldApplyAuthUpstream,
+// The annotations `auth-keepalive*`, which reuse connections to an external auth service. nginx's `auth_request` does
+// not keep connections alive, so Lua sends the auth subrequest instead. Lua cannot send subrequests under HTTP/2, so
+// `use-http2` must be off. Source: ingress-nginx 1.15 annotations/authreq, template shouldApplyAuthUpstream,
 // lua/nginx/ngx_conf_external_auth.lua.
 
 import { hashText } from '../../language/encoding/hash.ts'

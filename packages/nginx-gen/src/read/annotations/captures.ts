@@ -1,7 +1,6 @@
 // Renames the named capture groups in the regexes of an Ingress. nginx turns each named group into a variable for all
 // servers, which would shadow a built-in one such as `$cookie_session` for other tenants. So every group gets a
-// generated name, and references in the same Ingress are rewritten to match. Used wherever such regexes are read or
-// rendered.
+// generated name, and references in the same Ingress are rewritten to match.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'

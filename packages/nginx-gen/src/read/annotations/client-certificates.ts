@@ -1,6 +1,5 @@
 // Parses and renders the annotations `auth-tls-*`, which verify client certificates (mutual TLS). They apply to whole
-// hosts, and fail closed: if the CA Secret is missing or unusable, every request to those hosts gets 403. registry.ts
-// lists this family (group of related annotations).
+// hosts, and fail closed: if the CA Secret is missing or unusable, every request to those hosts gets 403.
 // Source: ingress-nginx 1.15 annotations/authtls.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'

@@ -1,5 +1,4 @@
-// Renders the nginx directives for CORS: the response headers, and the answer to preflight requests. Used by cors.ts,
-// which parses the annotations, and for the sign-in redirect of external authentication.
+// Renders the nginx directives for CORS: the response headers, and the answer to preflight requests.
 //
 // With dynamic routing (`hasRouteData`), many routes share one location. The values that differ between them are stored
 // in a routing table that Lua reads, so changing them needs no reload. `markPerRoute` puts a value there.

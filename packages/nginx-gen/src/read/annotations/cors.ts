@@ -1,5 +1,5 @@
 // Parses the annotations `enable-cors` and `cors-*`; cors-render.ts builds their directives. nginx answers preflight
-// requests itself, before any access check. registry.ts lists this family (group of related annotations).
+// requests itself, before any access check.
 // Source: ingress-nginx 1.15 annotations/cors.
 
 import { quoteFound } from '@kubewire/kube-model'

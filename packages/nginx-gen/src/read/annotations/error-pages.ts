@@ -1,6 +1,5 @@
 // Renders the `error_page` directives and internal locations for `custom-http-errors`. Each location fetches an error
-// page from a backend, whose body and status replace those of the error. Used by default-backend.ts and by the code
-// that generates server blocks.
+// page from a backend, whose body and status replace those of the error.
 // Source: ingress-nginx 1.15 template CUSTOM_ERRORS.
 
 import {

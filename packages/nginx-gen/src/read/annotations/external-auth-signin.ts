@@ -1,5 +1,5 @@
 // Renders the redirect to the sign-in page (`auth-signin`) that a client gets when the external auth service answers
-// 401. Used by external-auth-render.ts. In outline:
+// 401. In outline:
 //
 //     location /app { error_page 401 = @signin-HASH; }
 //     location @signin-HASH { internal; return 302 https://signin.example/?rd=REQUESTED_URL; }

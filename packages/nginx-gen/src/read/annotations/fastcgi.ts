@@ -1,5 +1,5 @@
 // Parses and renders the annotations `fastcgi-index` and `fastcgi-params-configmap`, which apply to an Ingress with
-// `backend-protocol: FCGI`. Used by backend-protocol.ts.
+// `backend-protocol: FCGI`.
 // Source: ingress-nginx 1.15 annotations/fastcgi.
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'

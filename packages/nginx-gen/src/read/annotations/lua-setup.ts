@@ -1,6 +1,6 @@
 // Builds the nginx directives that load Kubewire's Lua code when nginx starts: search paths, shared dictionaries, and
-// the start-up code of master and workers. Used by the code that generates the `http` block. No user text is ever
-// written into Lua source, which rules out code injection.
+// the start-up code of master and workers. No user text is ever written into Lua source, which rules out code
+// injection.
 //
 // The *run directory* is where the controller keeps the files that it shares with nginx.
 

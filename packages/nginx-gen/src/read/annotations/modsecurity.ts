@@ -1,7 +1,6 @@
 // Parses and renders the annotations for the ModSecurity web application firewall: `enable-modsecurity`,
 // `enable-owasp-core-rules`, `modsecurity-transaction-id` and `modsecurity-snippet`. They need the nginx module. The
-// ConfigMap can enable it for all locations; an Ingress can then opt out or add rules. Also used by generate/ for the
-// global directives.
+// ConfigMap can enable it for all locations; an Ingress can then opt out or add rules.
 // Source: ingress-nginx 1.15 annotations/modsecurity, template buildModSecurityForLocation.
 
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'

@@ -1,5 +1,4 @@
-// Renders the nginx directives for the annotations `proxy-*` and `client-body-buffer-size`. Used by proxy.ts, which
-// parses the annotations, and by external-auth-render.ts.
+// Renders the nginx directives for the annotations `proxy-*` and `client-body-buffer-size`.
 
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'

@@ -1,6 +1,5 @@
 // Parses and renders the annotations `proxy-ssl-*`, which configure TLS to the backend: a client certificate, and a CA
-// to verify the backend with. None of them has an effect without `proxy-ssl-secret`. registry.ts lists this annotation
-// family.
+// to verify the backend with. None of them has an effect without `proxy-ssl-secret`.
 // Source: ingress-nginx 1.15 annotations/proxyssl.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'

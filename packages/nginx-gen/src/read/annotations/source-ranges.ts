@@ -1,6 +1,5 @@
 // Parses and renders the annotations `allowlist-source-range` and `denylist-source-range`, which restrict client
-// addresses, and `satisfy`, which says whether passing one access check is enough. registry.ts lists this annotation
-// family.
+// addresses, and `satisfy`, which says whether passing one access check is enough.
 // Source: ingress-nginx 1.15 annotations/{ipallowlist,ipdenylist,satisfy}.
 
 import { directive, literal } from '../../language/syntax/node.ts'

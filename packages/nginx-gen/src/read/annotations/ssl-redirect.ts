@@ -1,6 +1,6 @@
 // Parses and renders the annotations `ssl-redirect`, `force-ssl-redirect`, `preserve-trailing-slash` and
 // `use-port-in-redirects`. With Lua, a host can gain or lose its certificate without a reload, so the location sets
-// variables from which Lua decides on each request's redirect. registry.ts lists this annotation family.
+// variables from which Lua decides on each request's redirect.
 
 import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'

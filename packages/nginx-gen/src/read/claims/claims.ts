@@ -1,6 +1,6 @@
 // Lists the host names that an Ingress claims, that is, wants to use: in rules, aliases, redirects and `spec.tls`.
-// ownership.ts decides between claims of different namespaces. The controller, the webhook and the offline tools all
-// use this file. It reads the object without validating it, so an invalid Ingress has claims too.
+// ownership.ts decides between claims of different namespaces. It reads the object without validating it, so an invalid
+// Ingress has claims too.
 //
 // `prefix` is always the controller's annotation prefix, such as `nginx.ingress.kubernetes.io`.
 

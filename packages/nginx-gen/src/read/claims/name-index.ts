@@ -1,5 +1,4 @@
-// An index of host name patterns. ownership.ts uses it to find those that overlap a given pattern without comparing all
-// pairs.
+// An index of host name patterns.
 
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { mayOverlap, type ServerNamePattern } from './name-pattern.ts'

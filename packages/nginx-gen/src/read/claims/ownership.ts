@@ -1,5 +1,4 @@
-// Decides which objects may use a host name when several namespaces want it. Used by the controller, the admission
-// webhook and the offline tools.
+// Decides which objects may use a host name when several namespaces want it.
 //
 // A "claimant" is an Ingress, route, Gateway or ListenerSet, and a "claim" is one host name or wildcard in it. A
 // claim's `source` says what the name is used for (such as `rule`, `alias`, `route` or `listener`), and its `match`

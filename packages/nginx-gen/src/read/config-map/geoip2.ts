@@ -1,7 +1,6 @@
 // Renders the `geoip2` blocks, which set variables such as a client's country, city and network from MaxMind databases.
-// Used by generate/, and to check the variables in annotations. The module and the database files must already be
-// installed; nothing is downloaded.
-// Source: ingress-nginx 1.15 template, geoip2 blocks.
+// The module and the database files must already be installed; nothing is downloaded. Source: ingress-nginx 1.15
+// template, geoip2 blocks.
 
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'

@@ -1,5 +1,5 @@
-// Expands a host name with the search domains of resolv.conf, as the system resolver does. The controller uses it to
-// resolve names for nginx. Source: resolv.conf(5), `search` and `ndots`.
+// Expands a host name with the search domains of resolv.conf, as the system resolver does. Source: resolv.conf(5),
+// `search` and `ndots`.
 
 /** The search settings of a resolv.conf. */
 export interface SearchList {

@@ -1,5 +1,4 @@
-// The options for Gateway API support, and helpers that apply them. Used wherever Gateways are translated or their
-// status is written.
+// The options for Gateway API support, and helpers that apply them.
 //
 // A Gateway either *shares the address of the Ingresses*, which means that clients reach it through the controller's
 // own Service, or has an address of its own. *Offline* tools analyse manifests without a cluster.

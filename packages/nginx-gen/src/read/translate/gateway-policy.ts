@@ -1,6 +1,6 @@
 // Reads a Gateway's policy: the keys of its `parametersRef` ConfigMap that apply to all its routes. These are access
 // rules, named like Ingress annotations without the prefix (`auth-url`), and compression settings, named as in the
-// controller's main ConfigMap (`gzip-min-length`). Used by gateway.ts; gateway-parameters.ts reads the other keys.
+// controller's main ConfigMap (`gzip-min-length`).
 
 import { type ConfigMap, keyOf, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type Gateway, isFault } from '@kubewire/kube-model/gateway'

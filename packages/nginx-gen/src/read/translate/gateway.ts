@@ -1,6 +1,5 @@
 // Resolves the Gateway API objects of a cluster, and merges the result into the model from which nginx's configuration
-// is rendered. Used by the controller and by the tools that analyse manifests. kube-model's `resolveGateways` validates
-// the objects and follows their references.
+// is rendered. kube-model's `resolveGateways` validates the objects and follows their references.
 
 import { compareText, groupBy } from '@kubewire/kube-model'
 import {

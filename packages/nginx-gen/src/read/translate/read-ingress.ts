@@ -1,6 +1,6 @@
 // Reads one Ingress: it runs every annotation family (group of related annotations) and returns their values, or marks
-// the Ingress as rejected. An error in one Ingress never affects another. Used by model-parts.ts, and for the
-// ExtensionRef filters of routes. The values of all families, by family name, are called `features`.
+// the Ingress as rejected. An error in one Ingress never affects another. The values of all families, by family name,
+// are called `features`.
 
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'

@@ -1,6 +1,5 @@
 // Selects the Ingresses that this controller serves, by class, namespace, `--disable-catch-all` and a check for
-// malicious text (`--deep-inspect`). It also defines their order, which decides every conflict between them. Used by
-// translation, the webhook and the offline tools.
+// malicious text (`--deep-inspect`). It also defines their order, which decides every conflict between them.
 // Source: ingress-nginx 1.15 internal/ingress/controller/store.
 
 import {

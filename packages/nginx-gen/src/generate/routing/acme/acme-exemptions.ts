@@ -1,6 +1,5 @@
 // Exempts Gateway API rules that only answer ACME HTTP-01 challenges from allow lists and from their Gateway's
-// authentication. Called by target-features.ts. `features` are a rule's settings, in the form of parsed Ingress
-// annotations.
+// authentication. `features` are a rule's settings, in the form of parsed Ingress annotations.
 
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'

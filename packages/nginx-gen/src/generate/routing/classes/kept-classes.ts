@@ -1,5 +1,4 @@
-// Decides which settings classes stay in nginx.conf although the new routes no longer use them. Called by
-// render-routed.ts.
+// Decides which settings classes stay in nginx.conf although the new routes no longer use them.
 //
 // Routes are not in nginx.conf: the controller sends them to Lua after a reload. So the new workers first serve the old
 // routes and need their classes. Old and new classes therefore coexist, and anything that a class defines outside its

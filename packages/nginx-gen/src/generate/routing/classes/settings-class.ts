@@ -1,5 +1,5 @@
 // Turns the rendered settings of a location into a settings class: a named location that all routes with equal settings
-// share, and to which the Lua router passes their requests. Called through split.ts.
+// share, and to which the Lua router passes their requests.
 //
 // Values that belong to a single route are replaced by variables, and are stored with the route in the routing
 // table. Routes that differ only in such values share a class, so changing the values needs no reload.

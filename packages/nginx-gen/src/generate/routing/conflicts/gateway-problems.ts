@@ -1,5 +1,4 @@
 // Reports what keeps Gateway API objects from working in nginx, by converting their status conditions into problems.
-// Used by the controller's pipeline and by offline translation.
 //
 // An `ObjectFault` is a failed condition together with its object. A `Problem` is a warning or error for the user, and
 // its `fallback` says what happens as a result.

@@ -1,5 +1,4 @@
-// Adds a status condition to each GRPCRoute that loses a tie with an HTTPRoute. Used by the controller's pipeline and
-// by offline translation.
+// Adds a status condition to each GRPCRoute that loses a tie with an HTTPRoute.
 //
 // Two matches (elements of a rule's `matches`) tie if they have the same precedence. The HTTPRoute then keeps the gRPC
 // calls if it is in another namespace, or has access rules (authentication or source ranges) that the calls would

@@ -1,6 +1,6 @@
-// Renders the `server` blocks for Gateways on the *shared address*: the HTTP and HTTPS ports of Ingresses. Called by
-// base-config.ts. Such a Gateway normally uses the Ingresses' server, and needs servers here only if Ingress hosts have
-// server blocks of their own.
+// Renders the `server` blocks for Gateways on the *shared address*: the HTTP and HTTPS ports of Ingresses. Such a
+// Gateway normally uses the Ingresses' server, and needs servers here only if Ingress hosts have server blocks of their
+// own.
 //
 // In each server, a Lua router looks up the route of a request and jumps to its settings class. A server's `head` is
 // the directives before its locations. It is derived from the head of the Ingresses' default server, which

@@ -1,6 +1,5 @@
 // Renders the directives with which a Gateway API rule reaches one *target* (backendRef): proxying, retries, backend
 // TLS, mirrors, external authentication, and the Lua hooks for filters. Together these are the target's *transport*.
-// Called by gateway-settings-class.ts.
 //
 // The directives are added to those rendered from `features`: the target's settings in the form of parsed Ingress
 // annotations. `RenderedSettings` has the directives for the location (`body`), and those that it needs in `server` and

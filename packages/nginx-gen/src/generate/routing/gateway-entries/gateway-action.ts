@@ -1,6 +1,6 @@
 // Converts the filters, timeouts and retries of a Gateway API rule into an "action": JSON in the routing table that Lua
-// applies to each request. Called by gateway-rules.ts. The values never appear in nginx.conf, so they need no nginx
-// escaping. gateway-entry.ts describes each field of the result (`ActionEntry`).
+// applies to each request. The values never appear in nginx.conf, so they need no nginx escaping. gateway-entry.ts
+// describes each field of the result (`ActionEntry`).
 //
 // A *managed header* is a request header that nginx sets itself, such as `Host` or `X-Forwarded-For`. Lua cannot change
 // it in the request, and changes the nginx variable that supplies its value instead.

@@ -1,6 +1,5 @@
 // Combines the rendered Gateway API routes of one listener and hostname into an entry of the routing table, which Lua
-// reads from shared memory. A large entry is split into several *parts*. Used by gateway-table.ts and by the
-// controller's pipeline.
+// reads from shared memory. A large entry is split into several *parts*.
 //
 // An entry's key ends with the route hostname, as in `Rhttps *.example.org shop.example.org`. Its `classes` are
 // settings classes.

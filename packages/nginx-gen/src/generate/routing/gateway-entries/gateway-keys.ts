@@ -1,5 +1,4 @@
 // Builds the keys of the Gateway API entries in the routing table, which Lua reads from shared memory for each request.
-// Used by the code that writes the table, and by the code that matches requests against it.
 //
 // A Gateway listens either on the *shared address*, which also serves Ingresses, or on local ports of its own. The
 // *socket* in a key is `http` or `https` in the first case, and the port number in the second.

@@ -1,5 +1,5 @@
 // Converts one match of an HTTPRoute or GRPCRoute rule into JSON for the routing table, which Lua reads from shared
-// memory to route a request. Called by gateway-rules.ts.
+// memory to route a request.
 //
 // For example, a match for GET requests under `/cart` gives `{"prefix":"/cart","method":"GET","targets":"S1f…"}`.
 

@@ -1,6 +1,5 @@
 // Builds the routing table entries for Gateway listeners that serve no HTTP rules: TLS listeners and invalid listeners.
-// These placeholders reserve a hostname, so that a less specific listener or rule does not get its requests. Used by
-// gateway-table.ts and by the controller's pipeline.
+// These placeholders reserve a hostname, so that a less specific listener or rule does not get its requests.
 //
 // A *socket* identifies a port in its keys: `http` or `https` for a port that is shared with Ingresses, or else the
 // port's local number.

@@ -1,5 +1,5 @@
 // Renders the rules of one HTTPRoute or GRPCRoute for the routing table, which Lua reads from shared memory to route a
-// request. Lua then jumps to a settings class. Called by gateway-table.ts and by the controller's pipeline.
+// request. Lua then jumps to a settings class.
 //
 // Each match of a rule refers to the rule's list of *targets* (its backendRefs). Each target names its settings class,
 // and refers to its *action* (its filters, as data that Lua applies). The lists and actions are *shared entries*: JSON

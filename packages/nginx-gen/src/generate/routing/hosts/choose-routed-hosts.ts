@@ -1,5 +1,5 @@
 // Decides which Ingress hosts are *routed* (Lua looks them up in a routing table in shared memory), and which keep a
-// server block in nginx.conf. Called by base-config.ts. An *ACME solver* is an Ingress with only ACME challenge paths.
+// server block in nginx.conf. An *ACME solver* is an Ingress with only ACME challenge paths.
 
 import { createOverlapTest, ingressHostPattern } from '../../../read/claims/name-pattern.ts'
 import type { Model } from '../../../read/model/model.ts'

@@ -1,5 +1,5 @@
 // Converts a server (a host and its locations) into its entry in the routing table. That table is data in nginx's
-// shared memory, from which Lua routes requests, so that the host needs no `server` block. Called by routing.ts.
+// shared memory, from which Lua routes requests, so that the host needs no `server` block.
 //
 // Each location is split in two. Its route is the data that goes into the entry, such as the backend. Its settings
 // class is a named nginx location with its directives, which all routes with the same directives share.

@@ -1,7 +1,7 @@
 // Decides whether a snippet (nginx directives from an annotation or the ConfigMap) behaves the same with dynamic
 // routing as in a server block of its own host. With dynamic routing all hosts share one server block, and a Lua router
 // sends each request to a named location. The directive patterns below are allow lists: a snippet with any other
-// directive makes the hosts that it applies to get their own server blocks. Called by plan-hosts.ts.
+// directive makes the hosts that it applies to get their own server blocks.
 
 import type { PlainNode } from '../../../language/syntax/plain.ts'
 import { flattenDirectives, snippetDirectives } from '../../../language/syntax/snippet.ts'
