@@ -26,7 +26,7 @@ const checks = [
   ['licences', 'what the bundles hold may be shipped', [process.execPath, 'tools/release/sbom.mjs', '--check']],
   ['audit', 'no known advisory is severe for what is shipped', [process.execPath, 'tools/check/audit.mjs']],
   ['api', 'the reports of what packages offer are current', tool('docs/write-api-reports.ts', '--check')],
-  ['released', 'every released export, flag, JSON field and chart value exists', tool('check/released-surface.ts')],
+  ['released', 'no documented name of a release is gone without an upgrade step', tool('check/released-surface.ts')],
   ['packages', 'packed, every entry resolves for users', [process.execPath, 'tools/check/check-packages.mjs']],
   ['reference', 'generated pages are current', tool('docs/write-reference.ts', '--check')],
   ['examples', 'examples and code in Markdown compile, run and print what they say', tool('docs/check-examples.ts')],

@@ -1,13 +1,16 @@
-// The exports of a checkout's public entry points and the members of their types, as the compiler sees them.
+// The documented exports of a checkout's public entry points and the members of their types, as the compiler sees them.
 // A name is a path: `Options.tls.ca`, `connect.(0).context` for a member of the first argument, `connect.().close` of the result.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
+import { documentedNames, readUserDocs } from './documented-names.ts'
 
 /** What one entry point, command or chart offers. */
 export interface Offer {
+  /** The names that the user docs show, with the types in their signatures. */
   names(): readonly string[]
+  /** Whether a name exists, documented or not. */
   has(name: string): boolean
 }
 
@@ -27,8 +30,14 @@ export function readExports(checkout: string): ReadonlyMap<string, Offer> {
     types: [],
   })
   const checker = program.getTypeChecker()
-  const modules = [...entries].map(([name, path]) => [name, exportedTypes(program, path)] as const)
-  const exported = new Set(modules.flatMap(([, members]) => [...members.values()].flat()))
+  const modules = [...entries].map(([entry, path]) => [entry, exportedSymbolsOf(program, path)] as const)
+  const pages = readUserDocs(checkout)
+  const shown = modules.flatMap(([entry, symbols]) =>
+    documentedNames(pages, entry, [...symbols.keys()]).flatMap((name) => symbols.get(name) ?? []),
+  )
+  const promised = withSignatureTypes(checker, shown)
+  const promisedExports = modules.flatMap(([, symbols]) => [...symbols.values()].filter((one) => promised.has(one)))
+  const exported = new Set(promisedExports.flatMap((symbol) => typesOf(checker, symbol)))
   const exportedSymbols = new Set([...exported].map((type) => type.aliasSymbol ?? type.symbol).filter(Boolean))
   // The members of an exported type are listed once, under its own name.
   const isListedElsewhere = (type: ts.Type): boolean => exportedSymbols.has(type.aliasSymbol ?? type.symbol)
@@ -46,10 +55,15 @@ export function readExports(checkout: string): ReadonlyMap<string, Offer> {
     return parts !== undefined && (rest.length === 0 || hasPath(membersOf(checker, parts), rest))
   }
   return new Map(
-    modules.map(([name, members]) => [
-      name,
-      { names: () => pathsBelow(members, 1), has: (path) => hasPath(members, path.split('.')) },
-    ]),
+    modules.map(([entry, symbols]) => {
+      const membersIn = (some: readonly (readonly [string, ts.Symbol])[]): Members =>
+        new Map(some.map(([name, symbol]) => [name, typesOf(checker, symbol)]))
+      const [all, documented] = [
+        membersIn([...symbols]),
+        membersIn([...symbols].filter(([, one]) => promised.has(one))),
+      ]
+      return [entry, { names: () => pathsBelow(documented, 1), has: (path) => hasPath(all, path.split('.')) }]
+    }),
   )
 }
 
@@ -68,19 +82,36 @@ function publicEntries(checkout: string): ReadonlyMap<string, string> {
   return entries
 }
 
-function exportedTypes(program: ts.Program, path: string): Members {
+function exportedSymbolsOf(program: ts.Program, path: string): ReadonlyMap<string, ts.Symbol> {
   const checker = program.getTypeChecker()
   const file = program.getSourceFile(path)
   const module = file && checker.getSymbolAtLocation(file)
   if (module === undefined) throw new Error(`${path} is not a module`)
-  return new Map(
-    checker.getExportsOfModule(module).map((name) => {
-      const symbol = name.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(name) : name
-      const asType = symbol.flags & ts.SymbolFlags.Type ? [checker.getDeclaredTypeOfSymbol(symbol)] : []
-      const asValue = symbol.flags & ts.SymbolFlags.Value ? [checker.getTypeOfSymbol(symbol)] : []
-      return [name.name, [...asType, ...asValue]]
-    }),
-  )
+  return new Map(checker.getExportsOfModule(module).map((one) => [one.name, originalOf(checker, one)]))
+}
+
+function originalOf(checker: ts.TypeChecker, symbol: ts.Symbol): ts.Symbol {
+  return symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol
+}
+
+function typesOf(checker: ts.TypeChecker, symbol: ts.Symbol): readonly ts.Type[] {
+  const asType = symbol.flags & ts.SymbolFlags.Type ? [checker.getDeclaredTypeOfSymbol(symbol)] : []
+  const asValue = symbol.flags & ts.SymbolFlags.Value ? [checker.getTypeOfSymbol(symbol)] : []
+  return [...asType, ...asValue]
+}
+
+/** The symbols, the types that their declarations name, those that the types name, and so on. */
+function withSignatureTypes(checker: ts.TypeChecker, symbols: readonly ts.Symbol[]): ReadonlySet<ts.Symbol> {
+  const found = new Set(symbols)
+  const visit = (node: ts.Node): void => {
+    if (ts.isBlock(node)) return
+    const symbol = ts.isIdentifier(node) ? checker.getSymbolAtLocation(node) : undefined
+    const original = symbol && originalOf(checker, symbol)
+    if (original && (original.flags & ts.SymbolFlags.Type || ts.isTypeQueryNode(node.parent))) found.add(original)
+    ts.forEachChild(node, visit)
+  }
+  for (const symbol of found) if (isOwn(symbol)) symbol.declarations?.forEach(visit)
+  return new Set([...symbols, ...[...found].filter(({ flags }) => flags & ts.SymbolFlags.Type)])
 }
 
 /** Looks through unions and through containers of other packages, such as arrays and promises. */

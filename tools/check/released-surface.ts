@@ -1,13 +1,14 @@
-// Fails when something that was released is gone: a subpath, an export or one of its members, a flag, a field of JSON
-// output or a chart value. It also lists the names that a release would add. Needs the bundles.
-// `--record [CHECKOUT]` adds what this or another checkout offers to the record.
+// Fails when something that the user docs of a release show is gone, and no unreleased upgrade step names it: an export,
+// a type in its signature or a member, a flag, a field of JSON output or a chart value. It also lists the names that a
+// release would add. Needs the bundles.
+// `--record [CHECKOUT]` updates the record for the version of this or another checkout.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
-import { addedNames } from './added-names.ts'
+import { addedNames, namesInUpgradeSteps, removedNames } from './changed-names.ts'
 import { type Offer, readExports } from './released-exports.ts'
 
 /** Where (an entry point, a command, a chart) → the names that it offers. */
@@ -35,22 +36,34 @@ const jsonCommands = [
 const [option, released = root] = process.argv.slice(2)
 const current = readSurface(released)
 const recorded = existsSync(recordPath) ? parseRecord(readFileSync(recordPath, 'utf8')) : new Map<string, string[]>()
-if (option === '--record') {
-  const all = [...new Set([...recorded.keys(), ...current.keys()])].map((where) =>
-    [
-      where,
-      [...new Set([...(recorded.get(where) ?? []), ...(current.get(where)?.names() ?? [])])].sort().join(' '),
-    ].join('\t'),
+const readText = (path: string): string => readFileSync(join(released, path), 'utf8')
+const version = option === '--record' ? JSON.parse(readText('apps/kubewire/package.json')).version : 'Unreleased'
+const announced = namesInUpgradeSteps(readText('docs/upgrading.md'), version)
+const exists = (where: string, name: string): boolean => current.get(where)?.has(name) ?? false
+const removed = [...recorded].flatMap(([where, names]) =>
+  removedNames(names, (name) => exists(where, name)).map((name) => ({ where, name })),
+)
+const lost = removed
+  .filter(({ name }) => !announced.has(name))
+  .map(({ where, name }) => `${where}: \`${name}\` is gone, and docs/upgrading.md does not name it under "${version}"`)
+
+if (option === '--record' && lost.length === 0) {
+  const all = [...current].map(([where, offer]) => {
+    const kept = recorded.get(where)?.filter((name) => offer.has(name)) ?? []
+    return `${where}\t${[...new Set([...kept, ...offer.names()])].sort().join(' ')}`
+  })
+  writeFileSync(
+    recordPath,
+    `${all
+      .filter((line) => !line.endsWith('\t'))
+      .sort()
+      .join('\n')}\n`,
   )
-  writeFileSync(recordPath, `${all.sort().join('\n')}\n`)
 } else {
-  const lost = [...recorded].flatMap(([where, names]) =>
-    names.filter((name) => !current.get(where)?.has(name)).map((name) => `${where}: ${name} was released and is gone`),
-  )
   const added = [...current].flatMap(([where, offer]) =>
     addedNames(recorded.get(where) ?? [], offer.names()).map((name) => `new: ${where}: ${name}`),
   )
-  const summary = `${[...recorded.values()].flat().length} released names, ${lost.length} gone, ${added.length} new`
+  const summary = `${[...recorded.values()].flat().length} released names, ${removed.length} gone, ${added.length} new`
   console.log([...added, ...lost, summary].join('\n'))
   process.exitCode = lost.length > 0 || recorded.size === 0 ? 1 : 0
 }
@@ -85,7 +98,7 @@ function readSurface(checkout: string): ReadonlyMap<string, Offer> {
   for (const line of jsonCommands)
     surface.set(`JSON of kubewire ${line}`, fieldPaths(JSON.parse(run('kubewire', `${line} -o json`).stdout || 'null')))
   const offers = new Map<string, Offer>()
-  for (const [where, names] of surface) offers.set(where, { names: () => names, has: (name) => names.includes(name) })
+  for (const [where, names] of surface) offers.set(where, offerOf(names))
   for (const [entry, offer] of readExports(checkout)) offers.set(`exports of ${entry}`, offer)
   for (const daemon of daemons) offers.set(`values of ${daemon}`, chartValues(join(checkout, `deploy/${daemon}/chart`)))
   return offers
@@ -96,7 +109,10 @@ function chartValues(chart: string): Offer {
   const read = (path: string): string => readFileSync(join(chart, path), 'utf8')
   const templates = readdirSync(join(chart, 'templates')).map((name) => read(`templates/${name}`))
   const used = templates.join('\n').match(/(?<=\.Values)(?:\.\w+)+/g) ?? []
-  const names = [...fieldPaths(parse(read('values.yaml'))), ...used]
+  return offerOf([...fieldPaths(parse(read('values.yaml'))), ...used])
+}
+
+function offerOf(names: readonly string[]): Offer {
   return { names: () => names, has: (name) => names.some((one) => one === name || one.startsWith(`${name}.`)) }
 }
 

@@ -1,5 +1,5 @@
-// `pnpm next-version VERSION`: sets the version everywhere, gives it the "Unreleased" section of CHANGELOG.md, and adds
-// today's names to the record of what no later release may remove. It commits and publishes nothing.
+// `pnpm next-version VERSION`: sets the version everywhere, gives it the "Unreleased" section of CHANGELOG.md, and
+// updates the record of documented names. It commits and publishes nothing.
 
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
