@@ -19,6 +19,7 @@ const untagged = [
   '9fbab0ca',
   '96e21053', // 0.6.0
   '3905d44f', // 0.7.0
+  '8241bca03', // 0.8.0
 ]
 /** Released after 0.5.0, without a version of its own. */
 const unversioned = '9fbab0ca'
@@ -41,6 +42,11 @@ export function releases(): readonly string[] {
 /** The releases that have images and charts, oldest first. */
 export function versionedReleases(): readonly string[] {
   return releases().filter((name) => name !== unversioned)
+}
+
+/** The releases whose documented programs must keep working, oldest first. Stored data must open from all releases. */
+export function promisedReleases(): readonly string[] {
+  return releases().slice(releases().indexOf('8241bca03'))
 }
 
 /** False in a source archive and in a shallow clone. */

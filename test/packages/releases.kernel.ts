@@ -1,5 +1,6 @@
-// What each release showed its users, taken from git history and run against today's tarballs: programs, scenarios,
-// commands and tests of the matchers. An expectation may differ only as corrected-results.ts says.
+// What the releases showed their users, taken from git history and run against today's tarballs. Programs and tests of
+// the matchers count from 0.8.0 on. Scenarios, snapshots and the files that commands read are stored data, and count
+// from the first release. An expectation may differ only as corrected-results.ts says.
 
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -10,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { isSession, runSession } from '../../tools/docs/run-session.ts'
 import { correctedResults } from './corrected-results.ts'
 import { installTarballs, run } from './install-tarballs.ts'
-import { extractRelease, hasHistory, releases, root } from './released-files.ts'
+import { extractRelease, hasHistory, promisedReleases, releases, root } from './released-files.ts'
 
 const project = mkdtempSync(join(tmpdir(), 'kwtest-releases-'))
 afterAll(() => rmSync(project, { recursive: true, force: true }))
@@ -39,10 +40,12 @@ function inputsIn(directory) {
   return names.sort().map((name) => readFileSync(join(directory, name), 'utf8'))
 }
 
+const snapshotsOf = (test) => join(dirname(test), '__snapshots__', `${basename(test)}.snap`)
+
 /** A test with its snapshots, and the files of each directory that it reads. */
 function testWithInputs(path) {
   const code = readFileSync(path, 'utf8')
-  const snapshots = join(dirname(path), '__snapshots__', `${basename(path)}.snap`)
+  const snapshots = snapshotsOf(path)
   const relativePaths = /new URL\('([^']+)', import\.meta\.url\)|import\.meta\.dirname, '([^']+)'/g
   const inputs = [...code.matchAll(relativePaths)].map(([, url, name]) => inputsIn(join(dirname(path), url ?? name)))
   return [code, existsSync(snapshots) && readFileSync(snapshots, 'utf8'), inputs]
@@ -76,20 +79,18 @@ beforeAll(() => {
     declarationMap: false,
     noUnusedLocals: false,
   }
-  const files = [...extracted.values()].flatMap(({ programs }) => programs.map(({ path }) => path))
+  const files = promisedReleases().flatMap((release) => extracted.get(release).programs.map(({ path }) => path))
   const config = { extends: `./${releases().at(-1)}/tsconfig.base.json`, compilerOptions, files }
   writeFileSync(join(project, 'programs.json'), JSON.stringify(config))
   const flags = ['--pretty', 'false', '--singleThreaded']
   compiled = run(join(root, 'node_modules/.bin/tsc'), ['-p', 'programs.json', ...flags], project)
 }, 600_000)
 
-it.skipIf(reason !== undefined)('the programs of every release compile', () => {
+it.skipIf(reason !== undefined)('the programs of 0.8.0 and later releases compile', () => {
   expect(compiled).toEqual({ status: 0, text: '' })
 })
 
-describe.skipIf(reason !== undefined).each(releases())('release %s', (release) => {
-  const directory = join(project, release)
-
+describe.skipIf(reason !== undefined).each(promisedReleases())('release %s', (release) => {
   it('has programs that print what they printed', () => {
     const runnable = extracted.get(release).programs.filter(({ output }) => output !== undefined)
     expect(runnable.length).toBeGreaterThan(10)
@@ -100,6 +101,16 @@ describe.skipIf(reason !== undefined).each(releases())('release %s', (release) =
       expect.soft([status, unindented(stdout)], `${path}\n${stderr}`).toEqual([0, unindented(output)])
     }
   }, 600_000)
+
+  it('has tests of the matchers that pass', () => {
+    const { tests } = extracted.get(release)
+    expect(tests.length).toBeGreaterThan(3)
+    expectToPass(join(project, release), tests)
+  }, 600_000)
+})
+
+describe.skipIf(reason !== undefined).each(releases())('release %s', (release) => {
+  const directory = join(project, release)
 
   it('has scenarios that pass, and commands that exit as they did', async () => {
     const examples = join(directory, 'examples')
@@ -121,15 +132,26 @@ describe.skipIf(reason !== undefined).each(releases())('release %s', (release) =
       expect.soft(outcomes(found), `examples/${name}\n${found}`).toEqual(wanted)
     }
   }, 600_000)
-
-  it('has tests of the matchers that pass, with their snapshots', () => {
-    const files = extracted.get(release)
-    expect(files.tests.length).toBeGreaterThan(3)
-    const tests = files.tests.filter((name) => isNew(testWithInputs(join(directory, name))))
-    if (tests.length === 0) return
-    const options = ['--update=none', '--maxWorkers=1', '--testTimeout=120000', '--no-color']
-    const { status, text } = run(join(project, 'node_modules/.bin/vitest'), ['run', ...options, ...tests], directory)
-    expect(status, text).toBe(0)
-    expect(text).toContain(`Test Files  ${tests.length} passed`)
-  }, 600_000)
 })
+
+const firstWithSnapshots = releases().indexOf('ab71c910')
+
+it.skipIf(reason !== undefined).each(releases().slice(firstWithSnapshots))(
+  'release %s has snapshots that still match',
+  (release) => {
+    const directory = join(project, release)
+    const tests = extracted.get(release).tests.filter((name) => existsSync(snapshotsOf(join(directory, name))))
+    expect(tests).not.toEqual([])
+    expectToPass(directory, tests)
+  },
+  600_000,
+)
+
+function expectToPass(directory, names) {
+  const tests = names.filter((name) => isNew(testWithInputs(join(directory, name))))
+  if (tests.length === 0) return
+  const options = ['--update=none', '--maxWorkers=1', '--testTimeout=120000', '--no-color']
+  const { status, text } = run(join(project, 'node_modules/.bin/vitest'), ['run', ...options, ...tests], directory)
+  expect(status, text).toBe(0)
+  expect(text).toContain(`Test Files  ${tests.length} passed`)
+}

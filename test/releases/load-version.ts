@@ -1,7 +1,7 @@
 // Loads the libraries and the command line of one version into this process.
 
 import { cpSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, isAbsolute, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { nodeBundleOptions } from '../../tools/build/bundle-entry.mjs'
 import { build } from '../../tools/build/esbuild.mjs'
@@ -12,7 +12,7 @@ import { extractSource } from './release-source.ts'
 export type Product = typeof import('./product.ts')
 
 export interface Version {
-  /** The Git name of a release, or `today`. */
+  /** The Git name of a release, `today`, or the absolute path of a checkout. */
   readonly name: string
   /** Holds the version's examples and conformance cases. */
   readonly checkout: string
@@ -24,14 +24,17 @@ export interface Version {
 const entry = 'test/releases/product.ts'
 
 export async function loadVersion(name: string, scratch: string): Promise<Version> {
-  const checkout = name === 'today' ? root : join(scratch, name)
-  if (name !== 'today') {
-    extractSource(name, checkout, ['apps/kubewire', 'examples', 'test/conformance/cases'])
-    cpSync(join(root, entry), join(checkout, entry))
-  }
-  const outfile = join(scratch, `${name}.mjs`)
+  const checkout = name === 'today' ? root : isAbsolute(name) ? name : extractVersion(name, join(scratch, name))
+  const outfile = join(scratch, `${basename(name)}.mjs`)
   // tsx would take seconds to rewrite a file that has `import()`.
   const supported = { 'dynamic-import': false }
   await build({ ...nodeBundleOptions, entryPoints: [join(checkout, entry)], outfile, supported })
   return { name, checkout, observed: new Map(), product: await import(pathToFileURL(outfile).href) }
+}
+
+/** Writes the part of a release that is compared into a directory, and returns that directory. */
+export function extractVersion(release: string, directory: string): string {
+  extractSource(release, directory, ['apps/kubewire', 'examples', 'test/conformance/cases'])
+  cpSync(join(root, entry), join(directory, entry))
+  return directory
 }

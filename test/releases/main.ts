@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { isAbsolute, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { whyNoOriginals } from '../harness/api-server.ts'
 import { whyNoNetns } from '../harness/netns.ts'
@@ -13,17 +13,14 @@ import { loadVersion } from './load-version.ts'
 import { type Run, runInputs } from './run-inputs.ts'
 import { startValidator } from './validator.ts'
 
-/** Earlier releases lack the libraries' three calls. */
-const comparable = releases().slice(releases().indexOf('a60a79a9'))
+const comparable = releases().slice(-2)
 const usage = `usage: pnpm against [flags] [DIRECTORY…]
-  --release NAME  one of ${comparable.join(', ')}; may be repeated (default: the last two)
-  --newer NAME    a release to take the place of today's code
+  --release NAME  ${comparable.join(' or ')} (default: both)
+  --newer NAME    a release, or the absolute path of a checkout, to take the place of today's code
   --seed N        the first seed (default 1)
   --seeds N       the number of seeded clusters (default 10)
   --all-cases     run every conformance case, not a sample
   --no-examples   skip the release's examples and cases
-a60a79a9 is version 0.2.0, 5ae877ea is 0.3.0, b5726832 is 0.4.0, e573e0ea is 0.5.0, 96e21053 is 0.6.0, and 3905d44f is 0.7.0.
-9fbab0ca is 0.5.0 with later fixes.
 Exits with 1 if a difference is not in corrected-results.ts, if it is open (listed as wrong today), or if a directory has nothing to compare.`
 const savedInputs = join(root, 'node_modules/.cache/against')
 
@@ -58,7 +55,7 @@ function readArguments() {
     const parsed = parseArgs({
       allowPositionals: true,
       options: {
-        release: { type: 'string', multiple: true, default: comparable.slice(-2) },
+        release: { type: 'string', multiple: true, default: comparable },
         newer: { type: 'string', default: 'today' },
         seed: { type: 'string', default: '1' },
         seeds: { type: 'string', default: '10' },
@@ -72,7 +69,7 @@ function readArguments() {
       process.exit(0)
     }
     const { release, newer, seed, seeds } = parsed.values
-    for (const name of newer === 'today' ? release : [...release, newer])
+    for (const name of newer === 'today' || isAbsolute(newer) ? release : [...release, newer])
       if (!comparable.includes(name)) throw new Error(`${name} is not a release that can be compared`)
     for (const number of [seed, seeds]) if (!/^\d+$/.test(number)) throw new Error(`${number} is not a whole number`)
     // pnpm starts a script in the checkout, wherever it was called.

@@ -54,14 +54,9 @@ function editsOf(documents: readonly Document[]): ReadonlyMap<string, readonly D
 
 async function run(product: Product, words: readonly string[]): Promise<{ result: Result; data: string }> {
   const chunks: string[] = []
-  const writeStdout = (text: string): number => chunks.push(text)
-  const writeStderr = (): void => {}
   const output = {
-    writeStdout,
-    writeStderr,
-    // The names of these two functions in releases up to 0.5.0.
-    data: writeStdout,
-    note: writeStderr,
+    writeStdout: (text: string): number => chunks.push(text),
+    writeStderr: (): void => {},
     readStdin: async () => '',
     hasColour: false,
   }

@@ -1,4 +1,4 @@
-// What is compared. This file is bundled with the source of each version, so it may name only what 0.2.0 has.
+// What is compared. This file is bundled with the source of each version, so it may name only what all of them have.
 
 export { createResolver } from '@kubewire/dns-core'
 export { generateRules, parseSave, simulatePacket } from '@kubewire/iptables-gen'
