@@ -14,7 +14,7 @@ import {
 import { noSurroundings, parseCorefile, serverPlans } from '@kubewire/dns-core/corefile'
 import { parseNftListing, parseSave, printSave } from '@kubewire/iptables-gen'
 import { parseConfiguration } from '@kubewire/iptables-gen/config'
-import { parseCidr, parseGoDuration, parseIp, parseQuantity, parseSelector, snapshotOf } from '@kubewire/kube-model'
+import { parseCidr, parseGoDuration, parseIp, parseSelector, snapshotOf } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { ingress, service } from '@kubewire/kube-model/testing'
 import { parseConfig, parseSettings, printConfig, translateIngresses } from '@kubewire/nginx-gen'
@@ -215,7 +215,7 @@ describe('hostile input harms no parser', () => {
 
   it('addresses, durations, quantities, selectors', timeout, () => {
     feed(hostileText(['2001:db8::1', '192.0.2.0/24', '1h2m3.5s', '12e3Mi', 'a in (b,c),!d,e!=f']), (text) => {
-      for (const parse of [parseIp, parseCidr, parseGoDuration, parseQuantity, parseSelector]) parse(text)
+      for (const parse of [parseIp, parseCidr, parseGoDuration, parseSelector]) parse(text)
     })
   })
 })

@@ -2,7 +2,7 @@
 // test/cli-limits.kernel.ts holds the refusals to a cap on memory and time.
 
 import { createResolver, queryDns } from '@kubewire/dns-core'
-import { checkObject } from '@kubewire/mini-apiserver/check-object'
+import { checkObject } from '@kubewire/kube-model/internal/api'
 import { parseConfig } from '@kubewire/nginx-gen'
 import { expect, it } from 'vitest'
 

@@ -16,19 +16,6 @@ function faultsOf(files: Readonly<Record<string, string>>): readonly string[] {
 }
 
 it.each([
-  ['packages/nginx-gen/src/sync/a.ts', "import { old } from '../legacy/old.ts'", 1],
-  ['apps/ingress-ts/src/a.ts', "import { fresh, old } from '@kubewire/nginx-gen'", 1],
-  ['apps/ingress-ts/src/a.ts', "import { fresh } from '@kubewire/nginx-gen'", 0],
-  ['test/a.ts', "import { old } from '@kubewire/nginx-gen'", 0],
-])('legacy code in %s, %s, gives %i faults', (path, source, count) => {
-  const released = {
-    'packages/nginx-gen/src/index.ts': "export { old } from './legacy/old.ts'",
-    'packages/nginx-gen/src/legacy/old.ts': '',
-  }
-  expect(faultsOf({ ...released, [path]: source })).toHaveLength(count)
-})
-
-it.each([
   ['packages/analysis/src/lint/a.ts', 1],
   ['packages/testing/src/a.ts', 1],
   ['apps/kubewire/src/a.ts', 1],

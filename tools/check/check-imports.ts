@@ -20,7 +20,6 @@ export interface SourceTree {
 export function checkImports(tree: SourceTree): readonly string[] {
   const faults: string[] = []
   const edges = new Map<string, readonly string[]>()
-  const legacyNames = legacyExports(tree)
   for (const [path, source] of tree.files) {
     const imports = scanImports(source)
     edges.set(
@@ -31,7 +30,7 @@ export function checkImports(tree: SourceTree): readonly string[] {
       const fault = faultOf(path, one, tree)
       if (fault !== undefined) faults.push(`${path}:${one.line}: ${fault}`)
     }
-    faults.push(...impureCalls(path, source), ...legacyUses(path, source, legacyNames), ...ownInference(path, source))
+    faults.push(...impureCalls(path, source), ...ownInference(path, source))
   }
   for (const cycle of findCycles(edges)) faults.push(`${cycle[0]}:1: cycle of imports: ${cycle.join(' → ')}`)
   const cycles = levels.flatMap((level) => findCycles(directoryEdges(edges, level)))
@@ -41,7 +40,7 @@ export function checkImports(tree: SourceTree): readonly string[] {
 }
 
 /** What is directly below each `src/`, and what is directly below each group of nginx-gen. */
-const levels = [/^(?:packages|apps)\/[^/]+\/src\/[^/]+\/?/, /^packages\/nginx-gen\/src\/(?!legacy)[^/]+\/[^/]+\/?/]
+const levels = [/^(?:packages|apps)\/[^/]+\/src\/[^/]+\/?/, /^packages\/nginx-gen\/src\/[^/]+\/[^/]+\/?/]
 
 /** The imports between the directories and files of one level, tests aside. */
 function directoryEdges(
@@ -55,7 +54,7 @@ function directoryEdges(
     if (from === undefined || /\.test(-d)?\.ts$/.test(path)) continue
     parts.set(from, [
       ...(parts.get(from) ?? []),
-      ...targets.flatMap((target) => partOf(target) ?? []).filter((to) => to !== from && !to.endsWith('/legacy/')),
+      ...targets.flatMap((target) => partOf(target) ?? []).filter((to) => to !== from),
     ])
   }
   return parts
@@ -122,31 +121,6 @@ function faultOfGroups(path: string, target: string): string | undefined {
   const [from = -1, to = -1] = [path, target].map((file) => groups.indexOf(file.split('/')[3] ?? ''))
   if (from === -1 || to <= from || /\.test(-d)?\.ts$/.test(path)) return undefined
   return `${groups[from]}/ may not import ${groups[to]}/`
-}
-
-/** What entry points export from a `legacy/` directory: released, superseded, and used by no daemon. */
-function legacyExports({ files }: SourceTree): ReadonlySet<string> {
-  const lists = [...files.values()].flatMap((source) => [
-    ...source.matchAll(/^export \{([^}]*)\} from '.*\/legacy\//gm),
-  ])
-  return new Set(lists.flatMap(([, names = '']) => names.match(/\w+/g) ?? []).filter((name) => name !== 'type'))
-}
-
-/** Only entry points, tests and `legacy/` itself may use it. */
-function legacyUses(path: string, source: string, names: ReadonlySet<string>): readonly string[] {
-  if (
-    !(ownerOf(path) in importTable) ||
-    /\/legacy\/|\/index\.ts$|\/src\/(gateway|quarantine)\.ts$|\.test(-d)?\.ts$/.test(path)
-  )
-    return []
-  return [...source.matchAll(/^(?:import|export) (?:type )?\{([^}]*)\} from '(.*)'/gm)].flatMap((found) => {
-    const [, listed = '', from = ''] = found
-    const isLegacy = from.startsWith('@kubewire/')
-      ? listed.match(/\w+/g)?.some((name) => names.has(name))
-      : from.includes('/legacy/')
-    const line = source.slice(0, found.index).split('\n').length
-    return isLegacy ? `${path}:${line}: ${from}: deprecated code of legacy/ is only for users of a release` : []
-  })
 }
 
 /** The functions that infer a cluster's settings from its objects. */

@@ -29,12 +29,6 @@ describe('problem codes', () => {
   })
 })
 
-it('every deprecation names its version and a public successor, or says that there is none', () => {
-  const complete = /^@deprecated Since \d+\.\d+\.\d+\. (?:Use (?!.*\/internal)|There is no public successor)/
-  const tags = code.flatMap((path) => textOf(path).match(/@deprecated.*/g) ?? [])
-  expect(tags.filter((tag) => !complete.test(tag))).toEqual([])
-})
-
 describe('nothing about one machine', () => {
   const machine = new RegExp(['/wor' + 'k/(main|shared|\\.)', '/tm' + 'p/kw', '/home/[a-z]+/', '/Users/'].join('|'))
 

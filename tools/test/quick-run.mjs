@@ -91,10 +91,7 @@ export const slowUnitTests = [
 ]
 
 /** Slow property tests that miss the bugs they were written for with a smaller sample. */
-export const indivisiblePropertyTests = [
-  'packages/analysis/src/diff/missed-changes.test.ts',
-  'packages/nginx-gen/src/legacy/additions.test.ts',
-]
+export const indivisiblePropertyTests = ['packages/analysis/src/diff/missed-changes.test.ts']
 
 /** @param {string} file */
 export function isQuick(file) {

@@ -8,7 +8,4 @@ export const kitProblemCodes = {
   KIT_COMMAND_TIMEOUT: 'A child process timed out and was killed.',
   KIT_COMMAND_OUTPUT: 'A child process exceeded its output limit and was killed.',
   KIT_COMMAND_ABORTED: 'A child process was killed because the operation was cancelled.',
-  KIT_CLUSTER_CONFIG: 'Not raised. An invalid kubeconfig gives `INF_CONNECT`.',
-  KIT_CLUSTER_REQUEST: 'Not raised. A failed request gives one of the `INF_` codes.',
-  KIT_MANIFEST_DUPLICATE: 'Two files in a manifest directory define the same object. The first is used.',
 } as const

@@ -39,7 +39,7 @@ export { createDnsServer } from './server/dns-server.ts'
 export { createErrorBoundary, type ErrorBoundary } from './server/error-boundary.ts'
 export { blockName, explainQuery, type QueryExplanation } from './server/explain.ts'
 export { type ListedZone, listClusterZones, printZone } from './server/list-cluster-zones.ts'
-export { applyObject, isWatched, type PlainWorld, plainPorts, watchedObjects } from './server/plain-ports.ts'
+export { type PlainWorld, plainPorts } from './server/plain-ports.ts'
 
 // Names, records, queries and replies, and their text
 
@@ -48,16 +48,7 @@ export type { Outcome } from './message/outcome.ts'
 export type { PeerAddress, Query, Transport } from './message/query.ts'
 export { queryOf } from './message/query.ts'
 export type { DnsRecord, RecordData } from './message/record.ts'
-export {
-  className,
-  classNumber,
-  rcode,
-  rcodeName,
-  rcodeNumber,
-  rrType,
-  typeName,
-  typeNumber,
-} from './message/record-types.ts'
+export { rcode, rcodeName, rrType, typeName, typeNumber } from './message/record-types.ts'
 export { type EncodedRecords, emptyReply, type Reply } from './message/reply.ts'
 export { parseRecord } from './zone/parse-record.ts'
 export { printRecord } from './zone/print-record.ts'
@@ -65,32 +56,30 @@ export { printRecord } from './zone/print-record.ts'
 // The records of a cluster
 
 export type { ClusterAccess, WatchedKind, WatchRequest, WatchScope } from './kube/cluster-view.ts'
-export { type ProgrammingLatency, programmingLatency } from './kube/programming-latency.ts'
+export { programmingLatency } from './kube/programming-latency.ts'
 export type { ZoneIndex } from './kube/zone-index.ts'
 export { createZoneIndex } from './kube/zone-index.ts'
-export { listZone } from './kube/zone-listing.ts'
-export { defaultZoneOptions, type ZoneOptions } from './kube/zone-options.ts'
+export type { ZoneOptions } from './kube/zone-options.ts'
 
 // The built-in plugins and their configuration
 
 export type { HealthConfig, PrometheusConfig, ReadyConfig, ReloadConfig } from './plugins/endpoints.ts'
 export { type ForwardConfig, forwardHosts } from './plugins/forward/forward-config.ts'
 export type { HttpsConfig } from './plugins/https.ts'
-export { isKubernetes, type KubernetesPlugin } from './plugins/kubernetes/kubernetes.ts'
+export { isKubernetes } from './plugins/kubernetes/kubernetes.ts'
 export type { KubernetesConfig } from './plugins/kubernetes/kubernetes-config.ts'
-export { pluginRegistry, unsupportedPlugins } from './plugins/registry.ts'
-export type { BindConfig, TimeoutsConfig, TlsConfig } from './plugins/settings.ts'
+export { pluginRegistry } from './plugins/registry.ts'
+export type { TimeoutsConfig, TlsConfig } from './plugins/settings.ts'
 
 // For daemons: the wire format, pre-encoded responses, upstream connections and memory limits
 
-export { decodeMessage, type Message } from './wire/decode-message.ts'
-export { type Arrival, type DecodedQuery, decodeQuery } from './wire/decode-query.ts'
+export { decodeMessage } from './wire/decode-message.ts'
+export { type Arrival, decodeQuery } from './wire/decode-query.ts'
 export { encodeQuery } from './wire/encode-query.ts'
-export { upstreamReply } from './wire/upstream-reply.ts'
-export { borrowEncodedReply, encodeHeaderOnly, encodeReply } from './wire/writer.ts'
-export { HotAnswers, type HotArrival, type HotOptions } from './hot/hot-answers.ts'
+export { borrowEncodedReply, encodeReply } from './wire/writer.ts'
+export { HotAnswers, type HotArrival } from './hot/hot-answers.ts'
 export type { HotGroup } from './hot/response-entry.ts'
-export { ConnectionPool, type PoolPorts, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
+export { ConnectionPool, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
 export { readResponse } from './upstream/exchange-result.ts'
 export type { Claim, FairHolder } from './limits/fair-holder.ts'
-export { type BudgetShare, ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'
+export { ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'

@@ -11,22 +11,12 @@ export type { InformerEvent, ResourceEvent, UpdateCause } from './api/event.ts'
 // Operators for their streams
 
 export { batchByKey } from './operators/batch-by-key.ts'
-export { changedBy, predicates } from './operators/changed-by.ts'
 export { type CoalesceOptions, coalesce } from './operators/coalesce.ts'
-export { project } from './operators/project.ts'
 export { whenSynced } from './operators/synced.ts'
 
 // Resources, and the cluster that serves them
 
-export {
-  defineResource,
-  identityOf,
-  projectObject,
-  type Resource,
-  type ResourceAddress,
-  resourcePath,
-  transformed,
-} from './api/resource.ts'
+export { defineResource, type Resource, type ResourceAddress, resourcePath, transformed } from './api/resource.ts'
 export type {
   Cluster,
   ClusterRequest,
@@ -37,7 +27,6 @@ export type {
   WatchFrame,
   WatchOptions,
 } from './api/source.ts'
-export { compareVersions, isOlder } from './api/resource-version.ts'
 export { discoverGatewayKinds } from './gateway-kinds.ts'
 export type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 export { keyOf, objectKey } from '@kubewire/kube-model'
@@ -45,7 +34,7 @@ export { keyOf, objectKey } from '@kubewire/kube-model'
 // Errors
 
 export { errorOfStatus, isConflict, WatchError, type WatchErrorParts, type WatchStep } from './api/watch-error.ts'
-export { isExpired, isTooLargeVersion, type Status, statusOf } from './api/status.ts'
+export type { Status } from './api/status.ts'
 export { type InformerCode, informerCodes } from './problem-codes.ts'
 
 // Work queues
@@ -67,25 +56,9 @@ export type { Lease, LeaseSpec } from './leader-election/lease-machine.ts'
 // The building blocks of an informer: the watch, the store and the clock
 
 export { watchResource } from './watch/watch-resource.ts'
-export { shareWatch } from './watch/share-watch.ts'
 export type { WatchResourceOptions } from './watch/watch-options.ts'
-export { type Backoff, type ExponentialBackoffOptions, exponentialBackoff } from './watch/backoff.ts'
+export { type Backoff, exponentialBackoff } from './watch/backoff.ts'
 export type { Indexers, IndexFunction } from './store/index-table.ts'
 export type { Lister } from './store/lister.ts'
-export { createLister } from './store/lister.ts'
-export { deltas, reflectInto } from './store/reflect.ts'
 export { createStore, type Store, type StoreOptions, type StoreWriter } from './store/store.ts'
 export { type Clock, systemClock } from './clock.ts'
-
-// The state machine that `watchResource` runs
-
-export { watchStep } from './watch/watch-machine.ts'
-export {
-  initialWatchState,
-  type WatchCommand,
-  type WatchContext,
-  type WatchSettings,
-  type WatchSignal,
-  type WatchState,
-  type WatchTransition,
-} from './watch/watch-state.ts'

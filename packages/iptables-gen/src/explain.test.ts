@@ -1,7 +1,7 @@
 import { type Cidr, type Ip, parseCidr, parseIp, printExplanation, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { explainPacket, tracedObjects } from './explain.ts'
+import { explainPacket } from './explain.ts'
 import { buildRuleset } from './proxy/build-ruleset.ts'
 import { proxyOptions } from './proxy/options.ts'
 import { simulatePacket } from './simulate/run.ts'
@@ -31,12 +31,12 @@ describe('explainPacket', () => {
     expect(text).toContain('reaches 10.244.1.5:8080 with its own source')
     expect(text).toContain('[50%]')
     expect(text).toContain('dst 10.96.4.4:80 → 10.244.2.7:8080')
-    expect(tracedObjects(trace)).toEqual(['Service shop/web'])
+    expect(text).toContain('Service shop/web')
   })
 
   it('finds the Service in the comments when the rules come from iptables-save', () => {
     const saved = parseSave(printSave(ruleset)).value
-    expect(tracedObjects(simulatePacket(saved, packet, machine))).toEqual(['Service shop/web'])
+    expect(printExplanation(explainPacket(simulatePacket(saved, packet, machine)))).toContain('Service shop/web')
   })
 
   it('shows on each result the assumptions that its probability depends on', () => {

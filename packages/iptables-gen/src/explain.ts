@@ -12,7 +12,7 @@
 //     nat PREROUTING rule 1
 //       nat PREROUTING KUBE-SERVICES rule 3
 
-import { type Explanation, groupBy, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { type Explanation, groupBy, joinHostPort, type ObjectRef } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
 import { describeOutcome, describeOutcomes, printDestination } from './explain-outcomes.ts'
 import { matchDefinition } from './match/registry.ts'
@@ -158,14 +158,4 @@ function originOfComment(rule: Rule): ObjectRef | undefined {
   const match = /(?:^|for )([a-z0-9-]+)\/([a-z0-9-]+)(?::[a-z0-9-]+)?(?:$| )/.exec(comment.text)
   const [, namespace, name] = match ?? []
   return namespace === undefined || name === undefined ? undefined : { kind: 'Service', namespace, name }
-}
-
-/** Returns the distinct objects whose rules appear in a trace, formatted like `Service shop/web`. */
-export function tracedObjects(trace: Trace): readonly string[] {
-  const objects = new Set<string>()
-  for (const { rule } of trace.outcomes.flatMap(({ steps }) => steps)) {
-    const origin = rule && originOf(rule)
-    if (origin !== undefined) objects.add(printRef(origin))
-  }
-  return [...objects]
 }

@@ -12,31 +12,24 @@ export { buildRuleset } from './build-ruleset-once.ts'
 export { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 export { type BuiltRuleset, createRulesetBuilder, type RulesetBuilder } from './proxy/build-ruleset.ts'
 export type { ProxySnapshot, ServicesChanged } from './proxy/changed-inputs.ts'
-export {
-  chainNames,
-  endpointChain,
-  isHashedChain,
-  isProxyChain,
-  type ServiceChains,
-  serviceChains,
-} from './proxy/chain-names.ts'
+export { chainNames, endpointChain, isHashedChain, isProxyChain, serviceChains } from './proxy/chain-names.ts'
 export type { TextDigest } from './proxy/hash.ts'
-export { type HealthCheck, type HealthCheckAnswer, healthCheckAnswer, healthChecks } from './proxy/health-checks.ts'
+export { type HealthCheck, healthCheckAnswer } from './proxy/health-checks.ts'
 export type { LocalDetector } from './proxy/local-traffic.ts'
-export { type NodePortAddresses, nodePortAddresses, type ResolvedNodePorts } from './proxy/node-addresses.ts'
+export { type NodePortAddresses, nodePortAddresses } from './proxy/node-addresses.ts'
 export { invalidCounter } from './proxy/sections/forward.ts'
-export { type JumpHook, jumpHooks } from './proxy/sections/jump-hooks.ts'
+export { jumpHooks } from './proxy/sections/jump-hooks.ts'
 export { localhostCounter } from './proxy/sections/node-port.ts'
 export type { PortView } from './proxy/sections/section.ts'
-export { createServiceChanges, type ServiceChanges } from './proxy/service-changes.ts'
-export { type AcceptedSlices, createSliceChanges, type SliceChanges } from './proxy/slice-changes.ts'
-export { type StaleFlow, staleFlows, type TrackedFlow } from './proxy/stale-flows.ts'
+export { createServiceChanges } from './proxy/service-changes.ts'
+export { createSliceChanges } from './proxy/slice-changes.ts'
+export type { TrackedFlow } from './proxy/stale-flows.ts'
 
 // The data model of rules
 
 export type { Chain, Policy } from './ruleset/chain.ts'
 export type { Rule } from './ruleset/rule.ts'
-export { countRules, emptyRuleset, type Ruleset, type Table, type TableName, tableNames } from './ruleset/ruleset.ts'
+export { countRules, emptyRuleset, type Ruleset, type Table, type TableName } from './ruleset/ruleset.ts'
 export type { Match } from './match/registry.ts'
 export type { Target } from './target/registry.ts'
 
@@ -55,13 +48,13 @@ export { splitWords } from './words.ts'
 export { type AuditedChain, type AuditTurn, auditChain, auditTurn } from './plan/audit.ts'
 export { obsoleteModeMarkers, planCleanup, planIpSetCleanup, planIpvsCleanup } from './plan/cleanup.ts'
 export { type PlanOptions, planRestore, type RestoreStep, type TableEdit } from './plan/plan.ts'
-export { printStep, printStepParts, type StepPart } from './plan/print-step.ts'
+export { printStep, printStepParts } from './plan/print-step.ts'
 
 // Tracing packets
 
 export { simulatePacket } from './simulate/run.ts'
 export type { Outcome, Trace, TraceStep } from './simulate/trace.ts'
-export { explainPacket, tracedObjects } from './explain.ts'
+export { explainPacket } from './explain.ts'
 export type { IpSetMember, Machine, Packet, PacketState } from './packet.ts'
 export { type Presumption, presumptions } from './presumptions.ts'
 
@@ -82,6 +75,6 @@ export { type NftLayout, type NftOptions, nftLayouts } from './nftables/nft-opti
 export { parseNftListing } from './nftables/parse-listing.ts'
 export { isNftRuleset, type ParsedNftRuleset, parseNftRuleset } from './nftables/parse-ruleset.ts'
 export { type NftPlanOptions, type NftStep, planNft, planNftLoad, printNftRemoval } from './nftables/plan-load.ts'
-export { type NftOutcome, simulateNftPacket } from './nftables/simulate.ts'
+export { simulateNftPacket } from './nftables/simulate.ts'
 export { type NftTable, nftTableName } from './nftables/table.ts'
 export type { TraceableTable } from './nftables/traceable.ts'

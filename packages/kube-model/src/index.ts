@@ -75,7 +75,3 @@ export { compareText, deepEqual, sortedEntries } from './deep-equal.ts'
 export { escapeLine } from './escape-line.ts'
 export { groupBy } from './group-by.ts'
 export { isOneEditAway, nearestWord } from './nearest-word.ts'
-
-// Deprecated
-
-export { parseQuantity } from './quantity.ts'

@@ -11,7 +11,7 @@ import type { Position, Problem } from './problem.ts'
 
 export { decodeDocuments } from './decode/decode-documents.ts'
 export { decodeText } from './decode/decode-text.ts'
-export { type DecodedDocument, type FieldPath, manifestLimits } from './decode/document.ts'
+export { type FieldPath, manifestLimits } from './decode/document.ts'
 export { parseYaml, printYaml, type YamlDocument } from './decode/plain-yaml.ts'
 // Rules for reading a directory of manifests
 export { firstDeclarations, isManifestName, isWholeManifest } from './manifest-files.ts'

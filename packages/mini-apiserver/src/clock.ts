@@ -17,35 +17,3 @@ export const systemClock: Clock = {
     return () => clearTimeout(timer)
   },
 }
-
-/** A clock for tests that moves only when it is advanced. */
-export interface ManualClock extends Clock {
-  advance(ms: number): void
-}
-
-/**
- * Creates a manual clock that starts at `startMs`. `advance` runs the timers that become due synchronously, in order.
- */
-export function createManualClock(startMs: number = Date.UTC(2026, 0, 1)): ManualClock {
-  let now = startMs
-  const timers = new Set<{ readonly atMs: number; readonly run: () => void }>()
-  const nextDue = (untilMs: number) =>
-    [...timers].filter((timer) => timer.atMs <= untilMs).sort((a, b) => a.atMs - b.atMs)[0]
-  return {
-    nowMs: () => now,
-    after: (delayMs, run) => {
-      const timer = { atMs: now + delayMs, run }
-      timers.add(timer)
-      return () => timers.delete(timer)
-    },
-    advance: (ms) => {
-      const end = now + ms
-      for (let timer = nextDue(end); timer; timer = nextDue(end)) {
-        timers.delete(timer)
-        now = Math.max(now, timer.atMs)
-        timer.run()
-      }
-      now = end
-    },
-  }
-}

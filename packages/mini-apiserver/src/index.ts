@@ -4,8 +4,7 @@
 
 export { createMiniApiServer } from './mini-apiserver.ts'
 export type { MiniApiServer, MiniApiServerOptions } from './mini-apiserver.ts'
-export { createManualClock } from './clock.ts'
-export type { Clock, ManualClock } from './clock.ts'
+export type { Clock } from './clock.ts'
 export { gatewayApiDefinitions } from './custom/gateway-api.ts'
 export { makeCertificate } from './http/certificate.ts'
 export type { ServerCertificate } from './http/certificate.ts'
@@ -16,8 +15,3 @@ export type { FollowedDirectory, FollowOptions } from './manifests/follow-direct
 
 export { type FaultKind, faultKinds } from './faults/fault-kinds.ts'
 export type { FaultRule } from './faults/faults.ts'
-export { parseFault } from './faults/parse-fault.ts'
-
-// The codes of the problems that `followManifests` reports
-
-export { apiProblemCodes } from './problem-codes.ts'

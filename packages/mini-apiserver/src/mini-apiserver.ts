@@ -57,7 +57,7 @@ export interface MiniApiServerOptions {
   readonly pageCap?: number
   /** Whether Services with a selector get EndpointSlices for their Pods; default true. */
   readonly runsEndpointSlices?: boolean
-  /** The clock for timestamps and timers. Defaults to the system clock; tests can pass `createManualClock()`. */
+  /** The clock for timestamps and timers. Defaults to the system clock. */
   readonly clock?: Clock
   /**
    * The random source for uids, addresses, ports and generated names. It must return x with 0 ≤ x < 1. Defaults to

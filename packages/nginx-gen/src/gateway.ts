@@ -10,8 +10,6 @@ export { gatewayFaults, gatewayProblem } from './generate/routing/conflicts/gate
 export { whyNoGateways } from './generate/routing/gateway-conf/gateway-snippets.ts'
 export type { MatchEntry } from './generate/routing/gateway-entries/gateway-entry.ts'
 export { hasIngressHost } from './generate/routing/hosts/ingress-hosts.ts'
-export { createRegexAudit, findRejectedObjects } from './legacy/gateway-rejected.ts'
-export { planRouteChange, type RouteIndex, snapshotOfHostnames } from './legacy/route-change.ts'
 export { toGatewayOptions } from './read/flags/from-flags.ts'
 export {
   defaultGatewayController,

@@ -14,17 +14,13 @@ export {
 // The individual steps: translate objects into a model, and render the model as a configuration tree
 
 export { createTranslator, translateIngresses } from './generate/translate-objects.ts'
-export type {
-  Translation,
-  Translator,
-} from './generate/translate-cluster.ts'
+export type { Translation } from './generate/translate-cluster.ts'
 export { type ConfigPaths, defaultConfigPaths } from './generate/nginx-conf/paths.ts'
-export { createRenderer, type Renderer, renderConfig } from './generate/nginx-conf/render.ts'
+export { createRenderer, renderConfig } from './generate/nginx-conf/render.ts'
 export type { ExtendedOptions } from './read/model/extended-options.ts'
 export { findServicePort } from './read/translate/endpoints.ts'
 export { ingressFeatures } from './read/translate/ingress-features.ts'
-export { ownClass, selectIngresses } from './read/translate/select.ts'
-export { type CertificateFacts, coversHost, readCertificate } from './language/encoding/certificate.ts'
+export { type CertificateFacts, readCertificate } from './language/encoding/certificate.ts'
 
 // The types of the model
 
@@ -53,29 +49,15 @@ export type {
   Raw,
   TextArgument,
 } from './language/syntax/node.ts'
-export {
-  block,
-  comment,
-  directive,
-  interpolated,
-  list,
-  literal,
-  lua,
-  raw,
-  regex,
-  withOrigin,
-  word,
-} from './language/syntax/node.ts'
+export { block, directive, list, literal } from './language/syntax/node.ts'
 export { parseConfig } from './language/syntax/parse.ts'
-export { type PlainNode, plainLine, plainTree } from './language/syntax/plain.ts'
 export { printConfig } from './language/syntax/print.ts'
-export { literalDollar } from './language/syntax/quote.ts'
 
 // Simulate a request
 
 export { isInspected } from './simulate/modsecurity.ts'
 export { explainRequest, printOutcome } from './simulate/explain.ts'
-export { type DataPlaneFacts, kubewireLua, type LuaEffect, type LuaPort } from './simulate/lua-port.ts'
+export { kubewireLua, type LuaEffect, type LuaPort } from './simulate/lua-port.ts'
 export { modelLua } from './simulate/model-lua.ts'
 export type { SimulatedRequest } from './simulate/request.ts'
 export { type SimulateOptions, simulateRequest, simulateSource } from './simulate/run.ts'
@@ -85,19 +67,11 @@ export { backendsByName, type ServingBackend, servingBackends } from './simulate
 
 // The definitions of annotations and ConfigMap keys, for reference pages, linters and extensions
 
-export { annotations, families } from './read/annotations/registry.ts'
-export type { Setting } from './read/config-map/define.ts'
+export { annotations } from './read/annotations/registry.ts'
 export { parseSettings } from './read/config-map/parse.ts'
 export { type Settings, settings } from './read/config-map/registry.ts'
-export {
-  type Annotation,
-  type AnnotationFault,
-  defineAnnotation,
-  defineFamily,
-  type Family,
-  featureOf,
-} from './read/model/annotation.ts'
-export { createExtension, type Extension, type ExtensionKit, extensionKit } from './read/extension.ts'
+export type { Annotation, AnnotationFault, Family } from './read/model/annotation.ts'
+export { createExtension, type Extension, type ExtensionKit } from './read/extension.ts'
 
 // The controller's options and flags
 
@@ -105,49 +79,27 @@ export { type ControllerOptions, defaultControllerOptions } from './read/flags/c
 export type { InstalledModules, ModsecurityFiles } from './read/flags/optional-modules.ts'
 export { imageModsecurity, imageModules } from './read/flags/image-modules.ts'
 export { checkIngressFlags, maxmindEditions } from './read/flags/check-flags.ts'
-export type { IngressFlags, IngressFlagTable } from './read/flags/flag-types.ts'
+export type { IngressFlags } from './read/flags/flag-types.ts'
 export { ingressFlags } from './read/flags/flags.ts'
 export { controllerOptionFlags, controllerOptionsOfArgs, toControllerOptions } from './read/flags/from-flags.ts'
 export { createKeyMatcher, type KeyCrypto, type KeyMatcher } from './language/encoding/key-matcher.ts'
 
 // Admission checks and Ingress status
 
-export { type Admission, admitIngress } from './control/admission/admit-ingress.ts'
+export type { Admission } from './control/admission/admit-ingress.ts'
 export { predictSnippetFaults } from './control/admission/snippet-faults.ts'
-export { type AddressSources, statusAddresses } from './control/status/status-addresses.ts'
+export { statusAddresses } from './control/status/status-addresses.ts'
 
 // Dynamic routing: the routing table, and the other data that Lua reads from shared memory
 
-export type { HostPlan } from './generate/routing/hosts/plan-hosts.ts'
-export {
-  createRoutedRenderer,
-  type RoutedConfig,
-  type RoutedRenderer,
-  readFrame,
-  renderRouted,
-} from './generate/routing/render-routed.ts'
-export { matchRoute, type RoutedRequest, type RouteLookup, type RouteMatch } from './generate/routing/table/match.ts'
+export { type RoutedConfig, renderRouted } from './generate/routing/render-routed.ts'
 export type { HostEntry, HostRoutes, RouteEntry } from './generate/routing/table/route.ts'
-export { lookupIn, type RouteTable } from './generate/routing/table/table.ts'
-export {
-  backendTexts,
-  type DynamicData,
-  dynamicData,
-  externalNames,
-  type ResolveName,
-} from './generate/shared-memory/backends.ts'
-export { type DataChange, isEmptyChange, type NginxState } from './generate/shared-memory/changes.ts'
-export { reloadReasons } from './generate/shared-memory/reload-causes.ts'
+export { lookupIn } from './generate/routing/table/table.ts'
+export { backendTexts, type DynamicData, dynamicData } from './generate/shared-memory/backends.ts'
+export type { DataChange } from './generate/shared-memory/changes.ts'
 export { inspectState } from './generate/shared-memory/inspect.ts'
 export { luaFiles } from './lua/manifest.ts'
-export { defaultSharedDicts, type LuaOptions } from './read/annotations/lua-setup.ts'
 
 // Problem codes
 
-export { type NginxProblemCode, nginxProblemCodes } from './problem-codes.ts'
-
-// Deprecated: plan an update by comparing two complete states of nginx
-
-export { foundState } from './legacy/found-state.ts'
-export { planUpdate, type UpdatePlan, withChange, withDataOf } from './legacy/plan-update.ts'
-export { refreshEndpoints } from './legacy/refresh-endpoints.ts'
+export type { NginxProblemCode } from './problem-codes.ts'

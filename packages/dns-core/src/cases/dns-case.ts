@@ -71,25 +71,6 @@ export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf(
   'rcode aa tc answer authority additional ordered answerCount serial',
 )
 
-// `anyOf` takes space-separated keys, and allows any value for each.
-const queryKeys: CaseKeys = {
-  ...anyOf('q transport client unsure note'),
-  edns: anyOf('udpSize do version'),
-  expect: expectKeys,
-}
-
-/**
- * The keys allowed in a case file. Pass them to kube-model's `unknownKeys` to find misspelt ones. `scenario`, `about`,
- * `note`, `unsure` and `beyondOriginal` (a deliberate difference from CoreDNS) only describe the case.
- *
- * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
- */
-export const dnsCaseKeys: CaseKeys = {
-  ...anyOf('scenario about note unsure beyondOriginal cluster corefile files env serverAddresses noApiServer'),
-  queries: queryKeys,
-  steps: { ...anyOf('about apply delete'), queries: queryKeys },
-}
-
 const defaultCorefile = `.:{{port}} {
     errors
     kubernetes cluster.local in-addr.arpa ip6.arpa {

@@ -8,11 +8,9 @@ export {
   type DnsCase,
   type DnsCaseQuery,
   type DnsCaseStep,
-  dnsCaseKeys,
   type ExpectedReply,
   fillCorefile,
   isDnsCase,
-  readDnsCase,
 } from './dns-case.ts'
 export { createLibraryBench } from './library-bench.ts'
 export { runDnsCase } from './run-dns-case.ts'

@@ -24,8 +24,6 @@ export interface PropertySpec extends Arity {
    * property" instead of "wrong argument count".
    */
   readonly readsExtraArgumentAsProperty?: boolean
-  /** @deprecated Since 0.5.0. Use `readsExtraArgumentAsProperty`. */
-  readonly readsOn?: boolean
 }
 
 /** What a plugin's `configure` receives. If it reports a problem, its result is not used. */

@@ -110,7 +110,6 @@ it.each([
 it.each([
   [{}, 'Wrong argument count'],
   [{ readsExtraArgumentAsProperty: true }, "unknown property 'extra'"],
-  [{ readsOn: true }, "unknown property 'extra'"],
 ])('reports an extra argument of a property with %j as %s', async (option, message) => {
   const plugins = own(broken, { properties: { fast: { min: 0, max: 0, ...option } } })
   await expect(queryDns({ corefile: corefile('own {\nfast extra\n}'), manifests, name, plugins })).rejects.toThrow(

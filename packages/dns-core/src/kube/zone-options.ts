@@ -30,20 +30,6 @@ export interface ZoneOptions {
   readonly hasZonalNames: boolean
 }
 
-/** Returns the settings of `kubernetes ZONES...` without a block. */
-export function defaultZoneOptions(zones: readonly Name[]): ZoneOptions {
-  return {
-    zones,
-    namespaces: new Set(),
-    podMode: 'disabled',
-    usesPodNames: false,
-    ttlSeconds: 5,
-    ignoresEmptyServices: false,
-    multiclusterZones: [],
-    hasZonalNames: false,
-  }
-}
-
 /** Reports whether a namespace exists and is allowed by the `namespaces` setting. */
 export function isExposed(index: ZoneIndex, options: ZoneOptions, namespace: string): boolean {
   return (options.namespaces.size === 0 || options.namespaces.has(namespace)) && index.hasNamespace(namespace)

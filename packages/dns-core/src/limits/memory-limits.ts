@@ -5,15 +5,6 @@
 import { createFairHolder, type FairHolder, type HolderState } from './fair-holder.ts'
 import { WaitingList } from './waiting-list.ts'
 
-/** A part of a `ByteBudget` that other shares cannot use up. The deprecated `ByteBudget.share` creates it. @beta */
-export interface BudgetShare {
-  /** Reserves bytes. Returns false and reserves nothing if they do not fit. */
-  take(bytes: number): boolean
-  release(bytes: number): void
-  /** Gives up the guarantee. Bytes that are still held can be released later. */
-  close(): void
-}
-
 /**
  * A memory budget that several users reserve bytes from. Bytes reserved with `take` stay reserved until they are
  * released. Bytes reserved through a `holder` can also be evicted to make room for another holder.
@@ -23,8 +14,6 @@ export interface BudgetShare {
 export class ByteBudget {
   readonly total: number
   private free: number
-  private readonly shares = new Set<{ readonly weight: number; used: number }>()
-  private totalWeight = 0
   /** The holders (see `holder`) that currently have a reservation. */
   private readonly activeHolders = new WaitingList<HolderState>()
 
@@ -50,42 +39,6 @@ export class ByteBudget {
    */
   holder(): FairHolder {
     return createFairHolder(this, this.activeHolders)
-  }
-
-  /**
-   * Creates a share. Half of the budget is divided among the shares by weight, and no share can take another's part.
-   * The other half is first come, first served. Direct calls of `take` and holders ignore these guarantees.
-   *
-   * @deprecated Since 0.2.0. Use `holder`: an idle share keeps memory that a busy one needs.
-   */
-  share(weight: number): BudgetShare {
-    const thisShare = { weight, used: 0 }
-    this.shares.add(thisShare)
-    this.totalWeight += weight
-    // Returns the part of a share's guarantee that it is not using.
-    const unusedGuarantee = (share: typeof thisShare): number =>
-      Math.max(0, (this.total * share.weight) / (2 * this.totalWeight) - share.used)
-    const owedToOthers = (): number =>
-      [...this.shares].reduce(
-        (sum, otherShare) => sum + (otherShare === thisShare ? 0 : unusedGuarantee(otherShare)),
-        0,
-      )
-    return {
-      take: (bytes) => {
-        // Beyond its own guarantee, a share may take only bytes that are not guaranteed to the others.
-        const takesFromOthers = bytes > unusedGuarantee(thisShare) && bytes > this.free - owedToOthers()
-        if (takesFromOthers || !this.take(bytes)) return false
-        thisShare.used += bytes
-        return true
-      },
-      release: (bytes) => {
-        thisShare.used -= bytes
-        this.release(bytes)
-      },
-      close: () => {
-        if (this.shares.delete(thisShare)) this.totalWeight -= weight
-      },
-    }
   }
 }
 

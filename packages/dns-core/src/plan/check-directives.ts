@@ -45,7 +45,7 @@ function propertyProblems(
       continue
     }
     // For some properties, CoreDNS reads a surplus argument as the name of the next property, and reports it unknown.
-    const extraArgument = (spec.readsExtraArgumentAsProperty ?? spec.readsOn) ? line.args[spec.max] : undefined
+    const extraArgument = spec.readsExtraArgumentAsProperty ? line.args[spec.max] : undefined
     if (extraArgument !== undefined) problems.push(unknownPropertyProblem(extraArgument))
     else problems.push(...argumentCountProblems(name, line, spec))
   }

@@ -1,6 +1,6 @@
 // The entry point `@kubewire/dns-core/corefile`, which parses and validates Corefiles without starting their plugins.
 
-export { corefileProblem, pluginProblem, printCorefileProblem } from '../corefile/corefile-problem.ts'
+export { printCorefileProblem } from '../corefile/corefile-problem.ts'
 export type {
   BlockFacts,
   BlockKey,
@@ -10,8 +10,7 @@ export type {
   Scheme,
 } from '../corefile/directive.ts'
 export type { ImportFiles } from '../corefile/expand-imports.ts'
-export { type Corefile, type CorefileSurroundings, noSurroundings, parseCorefile } from '../corefile/parse.ts'
+export { type CorefileSurroundings, noSurroundings, parseCorefile } from '../corefile/parse.ts'
 export { parseZones } from '../corefile/zones.ts'
-export { checkDirectives } from './check-directives.ts'
 export type { PlannedPlugin, PlanOptions, ServerPlan, ServerPlans } from './server-plans.ts'
 export { serverPlans } from './server-plans.ts'

@@ -2,16 +2,7 @@
 
 import { createServer } from 'node:http'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import {
-  batchByKey,
-  changedBy,
-  coalesce,
-  createInformer,
-  predicates,
-  runAsLeader,
-  watchLeadership,
-  watchResource,
-} from '../index.ts'
+import { batchByKey, coalesce, createInformer, runAsLeader, watchLeadership, watchResource } from '../index.ts'
 import { Services } from '../resources.ts'
 import { createHttpCluster } from './http/http-cluster.ts'
 
@@ -42,7 +33,6 @@ async function startCluster() {
 it.each([
   ['batchByKey', batchByKey({ maxMs: 60_000 })],
   ['coalesce', coalesce({ minMs: 60_000, maxMs: 120_000 })],
-  ['changedBy', changedBy(predicates.labels)],
 ])('%s leaves no timer running after its informer is closed', async (_, operator) => {
   const { cluster } = await startCluster()
   const informer = createInformer(cluster.source(Services)).start()

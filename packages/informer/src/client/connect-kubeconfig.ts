@@ -30,13 +30,3 @@ export function connectContext(
   const { 'proxy-url': proxyUrl, 'disable-compression': isUncompressed } = context.cluster
   return createHttpCluster(loginOf(context), { ...options, proxyUrl, isCompressed: !isUncompressed })
 }
-
-/**
- * Returns "an auth provider" or "a proxy" if the context uses one, and otherwise `undefined`.
- *
- * @deprecated Since 0.2.0. Use `connectContext`, which handles every context.
- */
-export function unsupportedIn({ cluster, user }: KubeconfigContext): string | undefined {
-  if (user['auth-provider'] !== undefined) return 'an auth provider'
-  return cluster['proxy-url'] === undefined ? undefined : 'a proxy'
-}

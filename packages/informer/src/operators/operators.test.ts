@@ -1,16 +1,14 @@
 // Tests the operators in this directory with marble diagrams on virtual time.
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
-import { map, type Observable } from 'rxjs'
+import { map } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { describe, expect, it } from 'vitest'
-import type { InformerEvent, ResourceEvent } from '../api/event.ts'
+import type { InformerEvent } from '../api/event.ts'
 import { createInformer } from '../informer.ts'
 import { scriptedSource, settle } from '../testing/scripted-source.ts'
 import { batchByKey, mergeEvents } from './batch-by-key.ts'
-import { changedBy, predicates } from './changed-by.ts'
 import { coalesce } from './coalesce.ts'
-import { project } from './project.ts'
 import { whenSynced } from './synced.ts'
 
 const marbles = (run: Parameters<TestScheduler['run']>[0]) =>
@@ -79,25 +77,6 @@ describe('coalesce', () => {
   })
 })
 
-describe('changedBy', () => {
-  const labelled = (value: string) => fig('1', { metadata: { labels: { app: value }, generation: 3 } })
-  it.each<[string, InformerEvent<KubeObject>, boolean]>([
-    ['passes an addition', added(fig('1')), true],
-    ['passes a deletion', deleted(fig('1')), true],
-    ['passes a replacement', updated(labelled('a'), labelled('a'), true), true],
-    ['passes an update of the selected value', updated(labelled('a'), labelled('b')), true],
-    ['drops an update of another field', updated(labelled('a'), { ...labelled('a'), kind: 'Pod' }), false],
-  ])('%s', (_name, event, passes) => {
-    marbles(({ hot, expectObservable }) => {
-      expectObservable(hot('e', { e: event }).pipe(changedBy(predicates.labels))).toBe(passes ? 'e' : '', { e: event })
-    })
-  })
-
-  it('predicates.generation falls back to the resourceVersion for an object without a generation', () => {
-    expect([predicates.generation(fig('7')), predicates.generation(labelled('a'))]).toEqual(['7', 3])
-  })
-})
-
 describe('batchByKey', () => {
   it.each<[string, InformerEvent<KubeObject>, InformerEvent<KubeObject>, InformerEvent<KubeObject> | undefined]>([
     [
@@ -145,35 +124,6 @@ describe('batchByKey', () => {
     marbles(({ hot, expectObservable }) => {
       const out = hot('ac|', { a: added(fig('1')), c: deleted(fig('2')) }).pipe(batchByKey<KubeObject>({ maxMs: 10 }))
       expectObservable(out).toBe('--|')
-    })
-  })
-})
-
-describe('project', () => {
-  const onlyPods = (object: KubeObject) => (object.kind === 'Pod' ? { metadata: { name: 'pod' } } : undefined)
-  const pod = fig('1', { kind: 'Pod' })
-  const other = fig('1', { kind: 'Node' })
-  const projected = { metadata: { name: 'pod' } }
-  it.each<[string, ResourceEvent<KubeObject>, ResourceEvent<KubeObject>[]]>([
-    ['maps the objects of a list', { type: 'initApply', object: pod }, [{ type: 'initApply', object: projected }]],
-    ['omits a listed object that maps to undefined', { type: 'initApply', object: other }, []],
-    ['maps a change', { type: 'apply', object: pod }, [{ type: 'apply', object: projected }]],
-    [
-      'turns a change into a deletion if the object maps to undefined',
-      { type: 'apply', object: other },
-      [{ type: 'delete', object: other, isHidden: true }],
-    ],
-    ['maps a deletion', { type: 'delete', object: pod }, [{ type: 'delete', object: projected }]],
-    [
-      'passes on an event without an object',
-      { type: 'initDone', resourceVersion: '7' },
-      [{ type: 'initDone', resourceVersion: '7' }],
-    ],
-  ])('%s', (_name, event, out) => {
-    marbles(({ hot, expectObservable }) => {
-      const values = Object.fromEntries(out.map((value, i) => [String(i), value]))
-      const pattern = out.length === 0 ? '' : `(${out.map((_, i) => i).join('')})`
-      expectObservable(hot('e', { e: event }).pipe(project(onlyPods)) as Observable<unknown>).toBe(pattern, values)
     })
   })
 })

@@ -1,12 +1,14 @@
 // Checks one "flow" of a proxy test scenario, for `runProxyCase`. A flow is a new connection with its expected verdict,
 // DNAT targets and masquerading. The driver wraps the implementation under test.
 
+import { anyOf } from '@kubewire/kube-model/cases'
 import { checkExpectBlock } from '@kubewire/kube-model/internal'
 import type { CaseDriver, FlowResult } from './case-driver.ts'
-import { flowExpectKeys } from './case-keys.ts'
 import { flowName } from './case-options.ts'
 import type { ProbeRecorder } from './probes.ts'
 import type { CaseFlow } from './proxy-case.ts'
+
+const flowExpectKeys = anyOf('verdict dnat masquerade')
 
 /** Opens the connection through the driver, and records in `probes` whether it had the expected result. */
 export async function checkFlow(

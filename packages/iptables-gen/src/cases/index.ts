@@ -4,34 +4,24 @@
 export { type PacketTable, packetTables } from '../testing/packet-tables.ts'
 // Drivers, which run a scenario against one implementation
 export type { CaseDriver, CaseTracked, FlowResult } from './case-driver.ts'
-export { proxyCaseKeys } from './case-keys.ts'
 // Helpers that read a scenario's settings
 export { configurationOf, familiesOf, flowName, localAddressesOf, machineOf, nodeOf } from './case-options.ts'
 // Comparison of expected and actual results
-export {
-  chainDifference,
-  isListedChain,
-  readSaved,
-  ruleToSaveForm,
-  type SavedTables,
-  toSaveForm,
-} from './compare-saved.ts'
-export { applyTableChanges, compareTables } from './compare-tables.ts'
+export { chainDifference, isListedChain, readSaved, ruleToSaveForm, type SavedTables } from './compare-saved.ts'
+export { compareTables } from './compare-tables.ts'
 // The scenario format, the runner and its helpers
 export { configureCase } from './configure-case.ts'
 export { differ } from './differ.ts'
-export { type CaseConfigurator, createLibraryDriver } from './library-driver.ts'
+export { createLibraryDriver } from './library-driver.ts'
 export {
   type CaseConfig,
   type CaseFlow,
   type CaseRequest,
   type CaseStep,
   type CaseSync,
-  type CaseTrackedFlow,
   isProxyCase,
   type Manifest,
   type NftTables,
   type ProxyCase,
-  type SavedState,
 } from './proxy-case.ts'
 export { runProxyCase } from './run-proxy-case.ts'

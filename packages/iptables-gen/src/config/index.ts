@@ -3,7 +3,6 @@
 
 export { checkConfiguration } from './check.ts'
 export { type ConntrackConfiguration, type ProxyConfiguration, withDefaults } from './defaults.ts'
-export type { NodeFacts } from './family-options.ts'
 export { familyOptions } from './family-options.ts'
 export type { FieldValue } from './fields.ts'
 export { flagSyntax, flagTable } from './flag-table.ts'

@@ -153,11 +153,7 @@ const noEndpointsTable: PacketTable = {
   ],
 }
 
-/**
- * The packet tables with which this package tests its own rules.
- *
- * @deprecated Since 0.2.0. Use `createDescribePackets` with tables of your own.
- */
+/** The packet tables with which this package tests its own rules. */
 export const packetTables: readonly PacketTable[] = [
   clusterIpTable,
   hairpinTable,

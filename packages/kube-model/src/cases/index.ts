@@ -1,3 +1,3 @@
 // The `/cases` entry point: types and helpers shared by the DNS, proxy and ingress scenario runners.
 export type { CaseFile, ProbeResult } from './probe-result.ts'
-export { anyOf, type CaseKeys, type CasePath, printCasePath, unknownKeys } from './unknown-keys.ts'
+export { anyOf, type CaseKeys, printCasePath, unknownKeys } from './unknown-keys.ts'

@@ -56,11 +56,7 @@ export type {
   RuleTarget,
   ServiceBackend,
 } from './resolution.ts'
-export {
-  createGatewayResolver,
-  type GatewayResolver,
-  resolveGateways,
-} from './resolve.ts'
-export { routeHostnames, routeServices } from './route.ts'
-export { gatewaySchemaFaults, type SchemaFault, wellFormed } from './schema.ts'
-export { type GatewayProgress, gatewayStatusUpdates, type StatusOptions, type StatusUpdate } from './status.ts'
+export { resolveGateways } from './resolve.ts'
+export { routeServices } from './route.ts'
+export { gatewaySchemaFaults, wellFormed } from './schema.ts'
+export { type GatewayProgress, gatewayStatusUpdates, type StatusUpdate } from './status.ts'

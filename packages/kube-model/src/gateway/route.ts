@@ -28,7 +28,7 @@ export interface AttachedRoute {
 }
 
 /** Returns a route's hostnames, or `*` if it has none. */
-export function routeHostnames({ spec }: GatewayRoute): readonly string[] {
+function routeHostnames({ spec }: GatewayRoute): readonly string[] {
   return Array.isArray(spec?.hostnames) && spec.hostnames.length > 0 ? spec.hostnames : [anyHostname]
 }
 

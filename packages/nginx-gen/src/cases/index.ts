@@ -6,7 +6,7 @@ export { createObjectCompleter } from './complete-objects.ts'
 // Checks a rendered nginx.conf against a scenario's assertions.
 export { checkConfigFacts } from './config-facts.ts'
 // Expands placeholders such as `{{cert:NAME}}` in a scenario's strings.
-export { fillPlaceholders, type PlaceholderValues } from './fill-placeholders.ts'
+export { fillPlaceholders } from './fill-placeholders.ts'
 // Compare an actual value with an expected one, which is literal text or a `/regex/`.
 export { fits, holds } from './fits.ts'
 // The scenario format. An `IngressCase` is one scenario.
@@ -14,19 +14,16 @@ export {
   type AdmissionSpec,
   type BackendSpec,
   type CertificateSpec,
-  type ConfigSpec,
   type CookieSpec,
   type ExpectSpec,
   type IngressCase,
-  ingressCaseKeys,
   isIngressCase,
   type KeyPair,
   type MetricSpec,
   type RequestSpec,
   type SeenSpec,
-  type StatusSpec,
   type StepSpec,
 } from './ingress-case.ts'
 // Run a whole scenario, or one of its requests (a "probe"), in a simulation of nginx.
 export { ingressCaseText, runIngressCase } from './run-ingress-case.ts'
-export { type SimulatedWorld, simulateProbe } from './simulate-probe.ts'
+export { simulateProbe } from './simulate-probe.ts'

@@ -245,35 +245,6 @@ export const expectKeys: Readonly<Record<string, CaseKeys>> = {
   setCookie: anyOf('name path domain maxAge sameSite secure httpOnly has absent'),
 }
 
-const requestKeys: CaseKeys = {
-  ...anyOf('method scheme host path headers body bodySize client repeat jar sni clientCert rawPath http tcp udp send'),
-  expect: expectKeys,
-}
-
-/**
- * The keys that are allowed in a scenario file, for finding misspelled ones. Some, such as `about` and `note`, are not
- * part of `IngressCase`.
- *
- * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks
- * values.
- */
-export const ingressCaseKeys: CaseKeys = {
-  ...anyOf('scenario about flags configMap env cluster deviation platform note beyondOriginal'),
-  certificates: anyOf('name cn dns days org ca issuer client'),
-  backends: anyOf('name address port role'),
-  requests: requestKeys,
-  steps: { ...anyOf('apply configMap reload'), delete: anyOf('kind namespace name'), requests: requestKeys },
-  config: {
-    ...anyOf('contains absent absentDirectives serverOrder valid maxBytes'),
-    blocks: anyOf('server location contains absent'),
-  },
-  admission: anyOf('object reject reason rawBody rawBodySize httpStatus'),
-  metrics: anyOf('has subset type absent'),
-  status: anyOf('kind namespace name loadBalancer'),
-  flagErrors: anyOf('flags message'),
-  safety: anyOf('outcome apiServerAccepts'),
-}
-
 /** A certificate and its private key, both in PEM format. */
 export interface KeyPair {
   readonly cert: string

@@ -89,7 +89,7 @@ export interface ExtensionKit {
 }
 
 /** The helpers that `createExtension` passes to every extension. */
-export const extensionKit: ExtensionKit = {
+const extensionKit: ExtensionKit = {
   defineAnnotation,
   defineFamily,
   featureOf,

@@ -23,8 +23,6 @@ const serverBlock = (name: string, names: string, listenOptions = ''): string =>
 /**
  * The tables of nginx's behaviour. To run them on a real nginx, the caller must define the upstreams and a password
  * file `users` (user `x`, password `y`).
- *
- * @deprecated Since 0.2.0. Use `describeRequests` with tables of your own.
  */
 export const requestTables: readonly RequestTable[] = [
   {

@@ -117,11 +117,3 @@ it('waits for the whole read_timeout', async () => {
   const { timed } = start('. {\nforward . 192.0.2.2 {\nread_timeout 10s\n}\n}', () => 6000)
   expect(await settled([timed('a.test.')])).toEqual(['NOERROR 6000'])
 })
-
-it('returns the guaranteed memory of a closed budget share to the other shares', () => {
-  const budget = new ByteBudget(100)
-  const [kept, closed] = [budget.share(1), budget.share(1)]
-  expect([kept.take(76), kept.take(75)]).toEqual([false, true])
-  closed.close()
-  expect(kept.take(25)).toBe(true)
-})

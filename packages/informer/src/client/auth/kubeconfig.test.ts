@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { connectKubeconfig, loginOf, readKubeconfig, unsupportedIn } from '../connect-kubeconfig.ts'
+import { connectKubeconfig, loginOf, readKubeconfig } from '../connect-kubeconfig.ts'
 
 let directory = ''
 beforeEach(async () => {
@@ -174,10 +174,9 @@ console.log(JSON.stringify({ apiVersion: info.apiVersion, kind: 'ExecCredential'
   })
 
   it.each([
-    ['an auth provider', config('auth-provider: {name: oidc}'), 'an auth provider'],
-    ['a proxy', config('token: a', ', proxy-url: "http://192.0.2.9:3128"'), 'a proxy'],
-  ])('with %s is reported by unsupportedIn, but still connects', async (_name, text, what) => {
-    expect(unsupportedIn(await readKubeconfig({ text }))).toBe(what)
+    ['an auth provider', config('auth-provider: {name: oidc}')],
+    ['a proxy', config('token: a', ', proxy-url: "http://192.0.2.9:3128"')],
+  ])('with %s connects', async (_name, text) => {
     await expect(connectKubeconfig({ text })).resolves.toHaveProperty('source')
   })
 

@@ -1,8 +1,6 @@
 // The interface through which the HTTP client gets the server URL and credentials. It is implemented for kubeconfig
 // contexts, service accounts and the `KubeConfig` class of `@kubernetes/client-node`.
 
-import type { Agent as HttpAgent } from 'node:http'
-import type { Agent as HttpsAgent } from 'node:https'
 import type { TlsMaterial } from '../transport/tls-material.ts'
 
 /** The headers and TLS options that authenticate one request. */
@@ -10,8 +8,6 @@ export interface Credentials {
   /** An array value is sent as one header per element. */
   readonly headers: { readonly [name: string]: string | readonly string[] }
   readonly tls: TlsMaterial
-  /** @deprecated Since 0.2.0. There is no public successor; it is never set. */
-  readonly agent?: HttpAgent | HttpsAgent
 }
 
 /** The URL of an API server and a provider of credentials for it. */

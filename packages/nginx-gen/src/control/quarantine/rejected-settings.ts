@@ -80,18 +80,6 @@ export function withLastGoodSettings(
 }
 
 /**
- * Returns the snapshot without the keys of the main ConfigMap that `shouldOmit` selects. If there are none, it returns
- * the same object.
- */
-export function withoutSettings(
-  snapshot: ClusterSnapshot,
-  configMapKey: ObjectKey | undefined,
-  shouldOmit: (key: string, value: string) => boolean,
-): ClusterSnapshot {
-  return mapSettings(snapshot, configMapKey, (key, value) => (shouldOmit(key, value) ? undefined : value))
-}
-
-/**
  * Returns the snapshot with `replace` applied to each value of the main ConfigMap. A result of `undefined` removes the
  * key.
  */

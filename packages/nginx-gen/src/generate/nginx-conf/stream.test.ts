@@ -62,14 +62,6 @@ describe('TCP services in the running controller', () => {
   const exposed = (value) =>
     translateCluster(snapshotOf([...objects, configMap('ingress/tcp', { 9000: value })]), options)
 
-  it('a port still has the deprecated backend field', () => {
-    expect(exposed('shop/tea:80').value.stream[0].backend).toMatchObject({
-      service: { name: 'tea' },
-      port: 80,
-      targetPorts: [8080],
-    })
-  })
-
   it.each(['shop/gone:80', 'shop/tea:81'])(
     'keep the port open without endpoints, and report a problem, if the target %s does not exist',
     (value) => {

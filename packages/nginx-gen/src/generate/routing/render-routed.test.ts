@@ -8,8 +8,11 @@ import { plainTree } from '../../language/syntax/plain.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { offlineGatewayOptions } from '../../read/flags/gateway-options.ts'
 import type { Model } from '../../read/model/model.ts'
-import { createTranslator, translateIngresses } from '../translate-objects.ts'
-import { createRoutedRenderer, readFrame, renderRouted } from './render-routed.ts'
+import { defaultConfigPaths } from '../nginx-conf/paths.ts'
+import { translateIngresses } from '../translate-objects.ts'
+import { renderBaseConfig, renderCompleteConfig } from './base-config.ts'
+import { readFrame, renderRouted } from './render-routed.ts'
+import { createRoutingContext } from './routing.ts'
 
 const prefix = 'nginx.ingress.kubernetes.io/'
 const options = { watchWithoutClass: true, configMap: 'shop/settings' }
@@ -68,7 +71,7 @@ it('readFrame reads the configuration hash and the settings classes back from ng
   const routed = renderRouted(
     modelOf(host('a.example.org'), host('b.example.org', { 'proxy-next-upstream-timeout': '77' })),
   )
-  expect(readFrame(printConfig(routed.tree))).toEqual({ frame: routed.frame, classes: routed.rendered })
+  expect(readFrame(printConfig(routed.tree))).toEqual({ frame: routed.frame, classes: routed.classes })
   expect(readFrame('http { }')).toBeUndefined()
 })
 
@@ -80,36 +83,7 @@ it('the printed nginx.conf parses back into the same tree and passes checkConfig
   expect(checkConfig(tree)).toEqual([])
 })
 
-describe('a renderer that is reused', () => {
-  it('gives the same result as a new renderer while hosts are added and removed', () => {
-    const translator = createTranslator(options)
-    const renderer = createRoutedRenderer()
-    const hosts = ['a', 'b', 'c'].map((name) => host(`${name}.example.org`))
-    for (const objects of [
-      hosts.slice(0, 1),
-      hosts,
-      hosts.slice(1),
-      [...hosts, host('d.test', { 'app-root': '/x' })],
-    ]) {
-      const model = translator.translate(snapshotOf(objects)).value
-      expect(renderer.render(model)).toEqual(renderRouted(model))
-    }
-  })
-
-  it.each([
-    ['$hsts', { hsts: 'true' }, { hsts: 'false' }],
-    ['$full_x_forwarded_for', { 'use-forwarded-headers': 'true', 'compute-full-forwarded-for': 'true' }, {}],
-  ])('keeps defining %s while a kept settings class reads it', (variable, before, after) => {
-    const renderer = createRoutedRenderer()
-    const modelWith = (data) => modelOf(host('a.example.org'), configMap('shop/settings', data))
-    const first = renderer.render(modelWith(before))
-    const second = renderer.render(modelWith(after), {}, first.rendered, first.classes)
-    expect(second.rendered).toEqual(expect.arrayContaining([...first.classes]))
-    expect(printConfig(second.tree).split(`${variable} {`)).toHaveLength(2)
-    const third = renderer.render(modelWith(after), {}, second.rendered, second.classes)
-    expect(printConfig(third.tree)).not.toContain(variable)
-  })
-
+describe('old and new settings classes in one nginx.conf', () => {
   it.each([
     [{ 'limit-rps': '6' }, {}],
     [{ 'limit-allowlist': '10.0.0.0/8' }, {}],
@@ -119,7 +93,7 @@ describe('a renderer that is reused', () => {
     [{}, { 'upstream-keepalive-connections': '7' }],
     [{}, { 'proxy-body-size': '2m' }],
   ])(
-    'defines no zone, upstream, map or location twice after a change to the annotations %j and settings %j',
+    'define no zone, upstream, map or location twice after a change to the annotations %j and settings %j',
     (annotations, settings) => {
       const modelWith = (more, data) =>
         translateIngresses(
@@ -140,31 +114,14 @@ describe('a renderer that is reused', () => {
           ]),
           { ...options, gateway: { ...offlineGatewayOptions, shared: ['*'] } },
         ).value
-      const renderer = createRoutedRenderer()
-      const first = renderer.render(modelWith({}, {}))
-      const second = renderer.render(modelWith(annotations, settings), {}, first.rendered, first.classes)
-      expect(second.rendered.length).toBeGreaterThan(second.classes.length)
-      const names = printConfig(second.tree).match(/zone=\w+:|^ *(upstream|geo|map) .*\{|location .*(@|\/_).*/gm)
+      const [first, second] = [modelWith({}, {}), modelWith(annotations, settings)].map((model) =>
+        renderBaseConfig(createRoutingContext(model, defaultConfigPaths)),
+      )
+      const classes = new Map([...first.usedSettingsClasses, ...second.usedSettingsClasses])
+      expect(classes.size).toBeGreaterThan(second.usedSettingsClasses.size)
+      const text = printConfig(renderCompleteConfig(second, [...classes.values()]))
+      const names = text.match(/zone=\w+:|^ *(upstream|geo|map) .*\{|location .*(@|\/_).*/gm)
       expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
     },
   )
-
-  it('keeps every settings class that the running routes use, even above the limit for unused ones', () => {
-    const renderer = createRoutedRenderer()
-    const hosts = Array.from({ length: 70 }, (_, i) =>
-      host(`h${i}.example.org`, { 'proxy-next-upstream-timeout': `${100 + i}` }),
-    )
-    const first = renderer.render(modelOf(...hosts))
-    expect(first.classes.length).toBeGreaterThan(70)
-    expect(renderer.render(modelOf(), {}, first.rendered, first.classes).rendered).toHaveLength(first.classes.length)
-  })
-
-  it('keeps settings classes of the running nginx that no route uses any more', () => {
-    const renderer = createRoutedRenderer()
-    const before = renderer.render(modelOf(host('a.example.org', { 'proxy-next-upstream-timeout': '77' })))
-    const after = renderer.render(modelOf(host('a.example.org')), {}, before.rendered)
-    expect(after.rendered).toEqual(expect.arrayContaining([...before.rendered]))
-    expect(after.classes.length).toBeLessThan(after.rendered.length)
-    expect(after.frame).toBe(before.frame)
-  })
 })

@@ -22,11 +22,6 @@ const cause = (kind: ReloadCause['kind'], text: string): ReloadCause => ({ kind,
  * Describes for a log what differs between two models, such as settings, hosts and paths. Returns at most ten reasons,
  * followed by a count of the rest. If it finds no difference, the only reason is "configuration changed".
  */
-export function reloadReasons(before: Model, after: Model): readonly string[] {
-  return reloadCauses(before, after).map(({ text }) => text)
-}
-
-/** Like `reloadReasons`, but also returns the kind of each reason. */
 export function reloadCauses(before: Model, after: Model): readonly ReloadCause[] {
   const ifChanged = (
     partOf: (model: Model) => unknown,

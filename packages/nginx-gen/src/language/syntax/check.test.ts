@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { checkConfig } from './check.ts'
-import { block, directive, interpolated, literal, lua, withOrigin } from './node.ts'
+import { block, directive, interpolated, literal, lua } from './node.ts'
+
+const withOrigin = (node, origin) => ({ ...node, origin })
 
 const inServer = (...children: Parameters<typeof block>[2]) => [block('http', [], [block('server', [], children)])]
 

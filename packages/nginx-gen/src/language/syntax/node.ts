@@ -175,11 +175,6 @@ export function lua(name: `${string}_by_lua_block`, code: string): LuaBlock {
   return { kind: 'lua', name, code }
 }
 
-/** Returns a copy of the node that records the object and field it was generated from. */
-export function withOrigin<T extends Directive | Block>(node: T, origin: Origin): T {
-  return { ...node, origin }
-}
-
 function argumentOf(arg: ArgumentLike): Argument {
   return typeof arg === 'object' ? arg : word(arg)
 }

@@ -21,7 +21,7 @@ export interface LuaOptions {
 }
 
 /** The default sizes of the Lua shared dictionaries (ingress-nginx 1.15.1, `lua-shared-dicts`). */
-export const defaultSharedDicts: { readonly [name: string]: string } = {
+const defaultSharedDicts: { readonly [name: string]: string } = {
   balancer_ewma: '10m',
   balancer_ewma_last_touched_at: '10m',
   certificate_data: '20m',

@@ -17,13 +17,6 @@ export interface StreamService {
   readonly acceptsProxyProtocol: boolean
   readonly sendsProxyProtocol: boolean
   readonly endpoints: readonly BackendEndpoint[]
-  /**
-   * The same destination as a `StreamBackend`. It is set only if the controller acts as nginx's DNS resolver (the
-   * option `host.hasResolver`) and the Service is not of type ExternalName.
-   *
-   * @deprecated Since 0.2.0. Use `service`, `servicePort` and `endpoints`.
-   */
-  readonly backend?: StreamBackend
 }
 
 /** A weighted share of a route's connections. If there is no `backend`, those connections are closed. */

@@ -108,10 +108,7 @@ function resolveEndpoints(entry: StreamService, context: ReadContext, slicesOf: 
   const isExternal = service.spec?.type === 'ExternalName'
   const needsEndpoints = runningController === undefined || isExternal
   if (needsEndpoints && backend.endpoints.length === 0) return unusable('has no ready endpoint')
-  const withEndpoints = { ...entry, endpoints: backend.endpoints }
-  // `backend` is a deprecated field of `StreamService`, which repeats the Service, its port and its endpoints. It is
-  // set only if the controller answers nginx's DNS queries (`hasResolver`).
-  return { service: runningController?.hasResolver && !isExternal ? { ...withEndpoints, backend } : withEndpoints }
+  return { service: { ...entry, endpoints: backend.endpoints } }
 }
 
 function reservedPorts({ options }: ReadContext): ReadonlySet<number> {

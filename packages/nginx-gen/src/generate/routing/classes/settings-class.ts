@@ -10,6 +10,9 @@
 // - The regex has a carrier of the kind `matched`. The router matches it, so the class gets `^` instead.
 // - The target `/$1` has a carrier of the kind `variable`, with the variable's `name`, and with the regex as `pattern`
 //   because it uses that regex's groups. The router computes the value, and the class gets the variable.
+//
+// Old and new classes coexist in nginx.conf, so anything that a class defines outside its location, such as a zone or
+// an upstream, must be named after its content.
 
 import { hashText } from '../../../language/encoding/hash.ts'
 import {

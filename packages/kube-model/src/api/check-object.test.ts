@@ -1,5 +1,5 @@
-import { parseManifests } from '@kubewire/kube-model/manifest'
 import { describe, expect, it } from 'vitest'
+import { parseManifests } from '../manifest.ts'
 import { checkObject } from './check-object.ts'
 
 const service = (spec: string): string => `apiVersion: v1\nkind: Service\nmetadata: {name: tea}\nspec: ${spec}\n`

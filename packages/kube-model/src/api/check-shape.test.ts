@@ -1,6 +1,6 @@
-import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expect, it } from 'vitest'
 import { checkShape } from './check-shape.ts'
+import type { JsonObject } from './index.ts'
 
 it.each<readonly [name: string, type: string, value: JsonObject, misfits: readonly string[]]>([
   ['what fits has no misfits', 'core.Service', { spec: { ports: [{ port: 80, targetPort: 'http' }] } }, []],
