@@ -18,7 +18,7 @@ export {
   type FlagValues,
   type ParsedFlags,
   parseFlags,
-} from './go-flags.ts'
+} from '@kubewire/kube-model/internal'
 export { printFlags } from './print-flags.ts'
 
 // Logs, metrics, endpoints

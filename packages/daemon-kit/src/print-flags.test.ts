@@ -1,5 +1,5 @@
+import type { FlagTable } from '@kubewire/kube-model/internal'
 import { expect, test } from 'vitest'
-import type { FlagTable } from './go-flags.ts'
 import { printFlags } from './print-flags.ts'
 
 const table = {

@@ -2,7 +2,7 @@
 // for CoreDNS, and in that of the `pflag` library for kube-proxy and ingress-nginx.
 
 import { printGoDuration } from '@kubewire/kube-model'
-import type { FlagDefinition, FlagOptions, FlagTable } from './go-flags.ts'
+import type { FlagDefinition, FlagOptions, FlagTable } from '@kubewire/kube-model/internal'
 
 /** Returns the usage text for a table of flags, sorted by name and without hidden flags. */
 export function printFlags(table: FlagTable, options: FlagOptions = {}): string {

@@ -10,6 +10,14 @@ export {
 export { checkExpectBlock } from './cases/expect-problem.ts'
 export { parseFieldPath } from './decode/field-path.ts'
 export { watchDirectories } from './follow-directories.ts'
+export {
+  type FlagDefinition,
+  type FlagOptions,
+  type FlagTable,
+  type FlagValues,
+  type ParsedFlags,
+  parseFlags,
+} from './go-flags.ts'
 export { usualPodCidrs } from './infer/pod-addresses.ts'
 export { duplicateKeyProblems } from './input/duplicate-keys.ts'
 export { flattenSource, objectWithListKind } from './input/source-items.ts'

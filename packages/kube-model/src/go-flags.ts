@@ -3,8 +3,8 @@
 // ingress-nginx, has one-letter shorthands and allows flags after positional arguments. Error messages are modelled on
 // those of the two Go packages.
 
-import type { Problem } from '@kubewire/kube-model'
 import { type FlagValue, flagParsers } from './flag-values.ts'
+import type { Problem } from './problem.ts'
 
 /**
  * The definition of one flag: its kind of value, its default and its help text. The type is a union with one member for

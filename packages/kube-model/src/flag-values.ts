@@ -1,7 +1,7 @@
 // Parses the value of a command-line flag. The daemons replace Go programs (CoreDNS, kube-proxy, ingress-nginx), so the
 // syntax and the error messages are modelled on Go's `flag` package and on the pflag library that Kubernetes uses.
 
-import { parseGoDuration } from '@kubewire/kube-model'
+import { parseGoDuration } from './go-duration.ts'
 
 /** Maps each kind of flag to the type of its value. Durations are in milliseconds. */
 export interface FlagValue {
