@@ -72,9 +72,14 @@ export function listFilesAt(path: string): readonly string[] {
     .flatMap((name) => listFilesAt(join(path, name)))
 }
 
-/** Returns the contents of the files that `listFilesAt` lists, decoded as Latin-1 so that any bytes are preserved. */
+/** Returns the texts of the files that `listFilesAt` lists. */
 export function readTextsAt(path: string): readonly string[] {
-  return listFilesAt(path).map((file) => readFileSync(file, 'latin1'))
+  return listFilesAt(path).map((file) => decodeText(readFileSync(file)))
+}
+
+/** Returns a file's bytes as Latin-1, one character each. This is input for a digest, and must not be parsed. */
+export function readLatin1(file: string): string {
+  return readFileSync(file, 'latin1')
 }
 
 /** Wraps `compute` so that its result is cached by key. `undefined` and `null` are computed again. */

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { decodeText } from '@kubewire/kube-model/manifest'
 import { listArgoOverrideFiles } from '../gitops/argo-overrides.ts'
 import type { Kustomization } from '../kustomizations.ts'
 import { createKustomizer, type Kustomizer } from '../kustomize/kustomizer.ts'
@@ -44,9 +45,8 @@ export function createFileIndex(config: RepositoryConfig): FileIndex {
   // does not need to be closed.
   const allowsDownloads = false
   const kustomizer = createKustomizer(createWorkspace(), root, allowsDownloads)
-  // Latin-1 maps each byte to one character, so the hash is that of the file's bytes even if the file is binary.
-  const textAt = memoized((file) => readFileSync(file, 'latin1'))
-  const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
+  const textAt = memoized((file) => decodeText(readFileSync(file)))
+  const hashAt = memoized((file) => createHash('sha256').update(readFileSync(file)).digest('hex'))
   const filesAtOrBelow = memoized((path) => listFilesFollowingLinks(path))
   const releasePathsIn = memoized((file) => findReleasePathRefs(readFileText(file), file))
   const checkout: CachedCheckout = { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }

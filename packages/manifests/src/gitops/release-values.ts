@@ -4,7 +4,9 @@ import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
 import { digestOf, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
+import { decodeText } from '@kubewire/kube-model/manifest'
 import { fieldsOf, listOf, type UnvalidatedFields } from '../fields.ts'
+import { readLatin1 } from '../read-file.ts'
 import { isMapping } from '../schema.ts'
 import type { Release } from './release.ts'
 
@@ -31,9 +33,9 @@ export function mergeHelmValues(texts: readonly string[]): UnvalidatedFields {
 export function readAndParseFiles(files: readonly string[], root: string): UnvalidatedFields {
   return Object.fromEntries(
     files.map((file) => {
-      const text = readFileSync(file, 'latin1')
-      const isParsable = /\.(?:ya?ml|json)$/.test(file) && !text.includes('{{')
-      return [relative(root, file), isParsable ? parseYamlOrKeepText(text) : text]
+      const text = /\.(?:ya?ml|json)$/.test(file) ? decodeText(readFileSync(file)) : undefined
+      const isParsable = text !== undefined && !text.includes('{{')
+      return [relative(root, file), isParsable ? parseYamlOrKeepText(text) : readLatin1(file)]
     }),
   )
 }

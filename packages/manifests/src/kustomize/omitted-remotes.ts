@@ -7,7 +7,7 @@ import { digestOf } from '@kubewire/analysis/internal'
 import type { UnvalidatedFields } from '../fields.ts'
 import { readAndParseFiles } from '../gitops/release-values.ts'
 import type { Kustomization } from '../kustomizations.ts'
-import { listFilesAt, readTextsAt } from '../read-file.ts'
+import { listFilesAt, readLatin1 } from '../read-file.ts'
 import type { KustomizationGraph } from './kustomization-graph.ts'
 
 /** A remote part that was not rendered, with the local input that may modify it. */
@@ -37,7 +37,7 @@ export function describeOmittedRemotes(
   if (withRemoteParts.length === 0) return []
   const withoutResources = ({ fields }: Kustomization): UnvalidatedFields => ({ ...fields, resources: undefined })
   const patchesAndValues = usedFilesOf(kustomizations).filter((path) => !resources.includes(path))
-  const digest = digestOf([kustomizations.map(withoutResources), patchesAndValues.flatMap(readTextsAt)])
+  const digest = digestOf([kustomizations.map(withoutResources), patchesAndValues.flatMap(listFilesAt).map(readLatin1)])
   return withRemoteParts.flatMap((owner) => {
     // Only the kustomizations that include the remote part, and components, can modify it.
     const modifiers = kustomizations.filter(

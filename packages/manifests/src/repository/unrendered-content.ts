@@ -5,7 +5,7 @@ import type { Skipped } from '@kubewire/analysis'
 import { digestOf, hostnamesInText } from '@kubewire/analysis/internal'
 import type { Release } from '../gitops/release.ts'
 import { digestReleaseInputs, readAndParseFiles } from '../gitops/release-values.ts'
-import { listFilesAt, readTextsAt } from '../read-file.ts'
+import { listFilesAt, readLatin1, readTextsAt } from '../read-file.ts'
 import { type Repository, resolveInRepository } from './repository.ts'
 
 /**
@@ -29,10 +29,10 @@ export function summarizeUnrenderedRelease(
   const { namespace = '*', helm } = release
   const files = listSourceInputPaths(repository, path).flatMap(listFilesAt)
   const sourceTexts = files.flatMap(readTextsAt)
-  const values = [
-    ...(helm?.valuesFiles ?? []).flatMap((file) => resolveInRepository(repository, file) ?? []).flatMap(readTextsAt),
-    ...(helm?.values ?? []),
-  ]
+  const valuesFiles = (helm?.valuesFiles ?? [])
+    .flatMap((file) => resolveInRepository(repository, file) ?? [])
+    .flatMap(listFilesAt)
+  const values = [...valuesFiles.flatMap(readTextsAt), ...(helm?.values ?? [])]
   const hasPolicies =
     sourceTexts.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text))
   const hosts = hostnamesInText(
@@ -47,8 +47,8 @@ export function summarizeUnrenderedRelease(
       release.variables,
       helm?.set,
       helm?.setString,
-      values,
-      sourceTexts,
+      [...valuesFiles.map(readLatin1), ...(helm?.values ?? [])],
+      files.map(readLatin1),
     ]),
     values: digestReleaseInputs(
       release,
