@@ -8,7 +8,7 @@ export {
   objectIdentityKey,
 } from './api-groups.ts'
 export { checkExpectBlock } from './cases/expect-problem.ts'
-export { parseFieldPath } from './decode/field-path.ts'
+export { parseFieldPath, printFieldPath } from './decode/field-path.ts'
 export { watchDirectories } from './follow-directories.ts'
 export {
   type FlagDefinition,
@@ -21,10 +21,10 @@ export {
 export { usualPodCidrs } from './infer/pod-addresses.ts'
 export { duplicateKeyProblems } from './input/duplicate-keys.ts'
 export { flattenSource, objectWithListKind } from './input/source-items.ts'
+export { meetsNodeRequirement } from './labels.ts'
 export { LimitError } from './limit-error.ts'
 export { memoizeByIdentity, memoizeByIdentityAndInput, once } from './memoize.ts'
 export { messageOf } from './message-of.ts'
-export { findImportedFiles } from './mounted-files.ts'
 export { copyKnownOptions, misspeltOptionWarnings, withoutUndefined } from './options.ts'
 export { findObjectWithClosestName, printObjectName } from './places/closest-named.ts'
 export { type ConnectionEnd, parseConnectionEnd } from './places/parse-connection-end.ts'

@@ -64,6 +64,8 @@ const selectorOperators = new Map<string, Requirement['operator']>([
   ['DoesNotExist', 'absent'],
 ])
 
+const nodeOperators = new Map<string, Requirement['operator']>([...selectorOperators, ['Gt', 'gt'], ['Lt', 'lt']])
+
 /** Converts a `LabelSelector` object. Returns `undefined` if an operator, key or value is invalid. */
 export function selectorOf(selector: LabelSelector): Selector | undefined {
   const requirements: Requirement[] = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => ({
@@ -100,7 +102,13 @@ function labelValue(labels: Labels | undefined, key: string): string | undefined
   return labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined
 }
 
-function meetsRequirement({ operator, values }: Requirement, value: string | undefined): boolean {
+/** Source: the field documentation of NodeSelectorRequirement. An unknown operator matches nothing. */
+export function meetsNodeRequirement(operator: string, values: readonly string[], value: string | undefined): boolean {
+  const known = nodeOperators.get(operator)
+  return known !== undefined && meetsRequirement({ operator: known, values }, value)
+}
+
+function meetsRequirement({ operator, values }: Omit<Requirement, 'key'>, value: string | undefined): boolean {
   switch (operator) {
     case 'in':
       return value !== undefined && values.includes(value)
@@ -112,7 +120,7 @@ function meetsRequirement({ operator, values }: Requirement, value: string | und
       return value === undefined
     case 'gt':
     case 'lt':
-      if (value === undefined || !/^-?[0-9]+$/.test(value)) return false
+      if (![value, values[0]].every((text) => /^[+-]?[0-9]+$/.test(text ?? ''))) return false
       return operator === 'gt' ? Number(value) > Number(values[0]) : Number(value) < Number(values[0])
   }
 }

@@ -1,7 +1,7 @@
 // What the input says about the addresses of Pods, and the nodes on which they run.
 
 import { type Cidr, type ClusterSnapshot, ipOf, keyOf, type Labels, type Node, parseCidr } from '@kubewire/kube-model'
-import { usualPodCidrs } from '@kubewire/kube-model/internal'
+import { meetsNodeRequirement, usualPodCidrs } from '@kubewire/kube-model/internal'
 import type { KnownPod } from '../input/known-pods.ts'
 import { valuesAt } from '../input/values-at.ts'
 import type { KnownObjects } from './doubt.ts'
@@ -61,7 +61,9 @@ export function admitsNode(pod: KnownPod, node: Node | undefined): boolean {
   if (Object.entries(nodeSelector).some(([key, value]) => labels[key] !== value)) return false
   const satisfies = (requirement: unknown, values: Labels): boolean => {
     const [key] = valuesAt(requirement, 'key').map(String)
-    return key !== undefined && (node !== undefined || key in values) && satisfiesRequirement(values[key], requirement)
+    if (key === undefined || (node === undefined && !(key in values))) return false
+    const [operator] = valuesAt(requirement, 'operator')
+    return meetsNodeRequirement(String(operator), valuesAt(requirement, 'values').map(String), values[key])
   }
   const fields: Labels = node ? { 'metadata.name': keyOf(node) } : {}
   const matchesTerm = (term: unknown): boolean => {
@@ -76,26 +78,3 @@ export function admitsNode(pod: KnownPod, node: Node | undefined): boolean {
     valuesAt(required, 'nodeSelectorTerms').some(matchesTerm),
   )
 }
-
-/** Source: the field documentation of NodeSelectorRequirement. */
-function satisfiesRequirement(value: string | undefined, requirement: unknown): boolean {
-  const values = valuesAt(requirement, 'values').map(String)
-  switch (valuesAt(requirement, 'operator')[0]) {
-    case 'In':
-      return value !== undefined && values.includes(value)
-    case 'NotIn':
-      return value === undefined || !values.includes(value)
-    case 'Exists':
-      return value !== undefined
-    case 'DoesNotExist':
-      return value === undefined
-    case 'Gt':
-      return integerOf(value) > integerOf(values[0])
-    case 'Lt':
-      return integerOf(value) < integerOf(values[0])
-    default:
-      return false
-  }
-}
-
-const integerOf = (text = ''): number => (/^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN)
