@@ -1,15 +1,14 @@
 // Decodes the JSON, YAML or protobuf body of a write request into an object of the expected kind. Unknown and duplicate
-// fields are ignored, reported as warnings or rejected, as the `fieldValidation` query parameter specifies. Of the
-// three formats, only JSON is searched for duplicates.
+// fields are ignored, reported as warnings or rejected, as the `fieldValidation` query parameter specifies.
 
 import { isObject, type JsonObject, textAt } from '@kubewire/kube-model/internal/api'
-import { parseYaml } from '@kubewire/kube-model/manifest'
 import { type ApiStatusError, badRequest, unsupportedMediaType } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { DecodeError } from '../schema/decode-errors.ts'
 import type { DecodedObject } from '../schema/decode-json.ts'
 import { findDuplicateFields } from '../schema/duplicate-fields.ts'
 import { decodeProtobuf } from './protobuf.ts'
+import { parseYamlBody } from './yaml-body.ts'
 
 /** A decoded object and its warnings. */
 export interface DecodedBody {
@@ -40,7 +39,12 @@ export function decodeBody(
     return decodeParsedObject(decodeProtobufBody(body, kind), [], kind, validation)
   }
   const text = decodeText(body)
-  if (mediaType === 'application/yaml') return decodeParsedObject(parseYamlBody(text, kind), [], kind, validation)
+  if (mediaType === 'application/yaml') {
+    const parsed = parseYamlBody(text)
+    if ('error' in parsed) throw unparsableBodyError(kind, parsed.error, text)
+    if (!isObject(parsed.value)) throw unparsableBodyError(kind, 'expected an object', text)
+    return decodeParsedObject(parsed.value, parsed.duplicates, kind, validation)
+  }
   if (mediaType !== 'application/json' && mediaType !== '') {
     throw unsupportedMediaType(
       `the body of the request was in an unknown format - accepted media types include: ${acceptedMediaTypes}`,
@@ -146,13 +150,6 @@ function parseJsonBody(text: string, kind: ApiKind): JsonObject {
   if (value === null) return {}
   if (!isObject(value)) throw unparsableBodyError(kind, 'expected an object', text)
   return value
-}
-
-function parseYamlBody(text: string, kind: ApiKind): JsonObject {
-  const parsed = parseYaml(text)
-  if ('error' in parsed) throw unparsableBodyError(kind, parsed.error, text)
-  if (!isObject(parsed.value)) throw unparsableBodyError(kind, 'expected an object', text)
-  return parsed.value
 }
 
 function decodeProtobufBody(body: Uint8Array, kind: ApiKind): JsonObject {

@@ -63,15 +63,13 @@ export function applyObject(
   request: WriteRequest,
   options: ApplyOptions,
 ): ServerSideApplyResult {
-  const config = parseApplyBody(body)
+  const { config, duplicates } = parseApplyBody(body)
   checkConfiguration(kind, config, request)
   const stored = state.storage.collection(kind.collectionName).get(storageKey(request.namespace, request.name))
   const live = stored && kind.fromStorage(stored)
   const ownership = ownershipOf(kind, config, live, options)
   const merged = mergeAndPrune(kind, config, live, ownership, options)
-  // Decode the result as this kind. It is already parsed, so it has no duplicate keys to report.
-  const duplicateFields: readonly string[] = []
-  const { object, warnings } = decodeParsedObject(merged, duplicateFields, kind, options.fieldValidation)
+  const { object, warnings } = decodeParsedObject(merged, duplicates, kind, options.fieldValidation)
   const applierEntry = buildApplierEntry(state, kind, ownership, options)
   if (!live) {
     const createRequest = { ...request, managedFields: printManagedFields([applierEntry]) }

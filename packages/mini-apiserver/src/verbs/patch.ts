@@ -4,7 +4,6 @@
 // The error messages imitate kube-apiserver's, which is why some of them name Go types.
 
 import { type ApiObject, isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
-import { parseYaml } from '@kubewire/kube-model/manifest'
 import { ApiStatusError, badRequest, internalError, invalidObject, unsupportedMediaType } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { applyJsonPatch, JsonPatchError, maxJsonPatchOperations } from '../patch/json-patch.ts'
@@ -12,6 +11,7 @@ import { mergePatch } from '../patch/merge-patch.ts'
 import { printGoValue, StrategicPatchError, strategicMerge } from '../patch/strategic-merge.ts'
 import { decodeParsedObject, decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import type { WriteOptions } from '../request/write-options.ts'
+import { parseYamlBody } from '../request/yaml-body.ts'
 import { findDuplicateFields } from '../schema/duplicate-fields.ts'
 
 /** Media type of server-side apply. */
@@ -63,15 +63,18 @@ export function patchObject(
 }
 
 /** Parses the body of a server-side apply as YAML, which includes JSON. */
-export function parseApplyBody(body: Uint8Array): JsonObject {
-  const parsed = parseYaml(decodeText(body))
+export function parseApplyBody(body: Uint8Array): {
+  readonly config: JsonObject
+  readonly duplicates: readonly string[]
+} {
+  const parsed = parseYamlBody(decodeText(body))
   if ('error' in parsed) throw badRequest(`error encoding patch: yaml: ${parsed.error}`)
   if (!isObject(parsed.value)) {
     const actualType = Array.isArray(parsed.value) ? 'array' : typeof parsed.value
     const decodeMessage = `json: cannot unmarshal ${actualType} into Go value of type map[string]interface {}`
     throw badRequest(`error decoding patch: error unmarshaling JSON: while decoding JSON: ${decodeMessage}`)
   }
-  return parsed.value
+  return { config: parsed.value, duplicates: parsed.duplicates }
 }
 
 function parsePatch(text: string, type: string): Json {

@@ -1,0 +1,14 @@
+// Parses a YAML request body in the dialect of Kubernetes. As in kube-apiserver, only the first document counts.
+
+import { printFieldPath } from '@kubewire/kube-model/internal'
+import { decodeDocuments } from '@kubewire/kube-model/manifest'
+
+/** `duplicates` are the paths of the keys that a mapping repeats with another value. */
+export type YamlBody = { readonly value: unknown; readonly duplicates: readonly string[] } | { readonly error: string }
+
+export function parseYamlBody(text: string): YamlBody {
+  const [document] = decodeDocuments(text)
+  if (document === undefined) return { value: null, duplicates: [] }
+  if ('error' in document) return document
+  return { value: document.value, duplicates: document.repeatedKeys?.().map(({ path }) => printFieldPath(path)) ?? [] }
+}
