@@ -1,4 +1,5 @@
-// Exports for coredns-ts. They may change in any release.
+// Exports for Kubewire's own packages. They may change in any release.
 
 export type { DaemonPorts } from './chain/daemon-ports.ts'
 export { CacheMemory } from './limits/cache-memory.ts'
+export { mountedImports } from './server/given-files.ts'

@@ -4,6 +4,7 @@
 import type { PluginDefinition } from '@kubewire/dns-core'
 import type { CorefileSurroundings } from '@kubewire/dns-core/corefile'
 import { type ServerPlans, serverPlans } from '@kubewire/dns-core/corefile'
+import { mountedImports } from '@kubewire/dns-core/internal'
 import {
   type ClusterSnapshot,
   type ConfigMap,
@@ -12,7 +13,6 @@ import {
   printRef,
   refOf,
 } from '@kubewire/kube-model'
-import { findImportedFiles } from '@kubewire/kube-model/internal'
 
 /** The text of a Corefile, and the name to use for it in messages. */
 export interface Corefile {
@@ -158,8 +158,9 @@ export function createParserEnvironment(
   files: MountedFiles,
   missingInputs: Set<string> = new Set(),
 ): CorefileSurroundings {
+  const imports = mountedImports(files)
   const read: CorefileSurroundings['files']['read'] = (pattern, importingFile) => {
-    const matchingFiles = findImportedFiles(files, pattern, importingFile)
+    const matchingFiles = imports.read(pattern, importingFile)
     if (matchingFiles.length === 0) missingInputs.add(`import ${pattern}`)
     return matchingFiles
   }

@@ -6,7 +6,6 @@
 // queries to this same server's block on port 5353, whatever the address.
 
 import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-model'
-import { findImportedFiles } from '@kubewire/kube-model/internal'
 import type { ObjectSink, Ports } from '../chain/ports.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import { HotAnswers } from '../hot/hot-answers.ts'
@@ -15,6 +14,7 @@ import type { ZoneIndex } from '../kube/zone-index.ts'
 import type { Query } from '../message/query.ts'
 import { serverPlans } from '../plan/server-plans.ts'
 import { type Answer, createDnsServer, type DnsServer, type Listener } from '../server/dns-server.ts'
+import { mountedImports } from '../server/given-files.ts'
 import { applyToSink, fillSink, isOfResource } from '../server/plain-objects.ts'
 import { applyObject, isWatched, plainPorts, watchedObjects } from '../server/plain-ports.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
@@ -58,7 +58,7 @@ function startLibrary(dnsCase: DnsCase, stepSeconds: number): CaseServer {
     defaultPort: 53,
     surroundings: {
       environment: (name) => dnsCase.env[name],
-      files: { read: (pattern, from) => findImportedFiles(dnsCase.files, pattern, from) },
+      files: mountedImports(dnsCase.files),
     },
   })
   if (plans.problems.length > 0) throw new Error(plans.problems.map(printCorefileProblem).join('\n'))

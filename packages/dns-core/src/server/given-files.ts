@@ -50,6 +50,15 @@ export function givenFiles(files: { readonly [path: string]: string }): GivenFil
   }
 }
 
+/**
+ * Finds imports among files that are mounted in CoreDNS's Pod, by absolute path. The Corefile is in /etc/coredns,
+ * whatever name it has in messages.
+ */
+export function mountedImports(files: { readonly [path: string]: string }): ImportFiles {
+  const { imports } = givenFiles(files)
+  return { read: (pattern, from) => imports.read(pattern, Object.hasOwn(files, from) ? from : '/etc/coredns/Corefile') }
+}
+
 /** Normalizes a path by resolving `.` and `..` and removing repeated slashes. */
 function cleanPath(path: string): string {
   const parts: string[] = []
