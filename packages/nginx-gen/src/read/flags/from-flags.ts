@@ -1,7 +1,7 @@
 // Converts the ingress controller's command-line flags to `ControllerOptions` and `GatewayOptions`. The controller and
 // the tools that simulate it share this mapping.
 
-import { flag, integer } from '../../language/values/values.ts'
+import { parseFlags } from '@kubewire/kube-model/internal'
 import { type ControllerOptions, defaultControllerOptions } from './controller-options.ts'
 import type { IngressFlags } from './flag-types.ts'
 import { ingressFlags } from './flags.ts'
@@ -91,19 +91,15 @@ export function toGatewayOptions(flags: IngressFlags, namespace: string): Gatewa
  * arguments and invalid values are skipped; the controller itself reports those at startup.
  */
 export function controllerOptionsOfArgs(args: readonly string[]): Partial<ControllerOptions> {
-  const flags: Record<string, unknown> = {}
-  for (const [index, arg] of args.entries()) {
-    const [, flagName, inlineValue] = /^--?([\w-]+)(?:=(.*))?$/s.exec(arg) ?? []
-    const name = controllerOptionFlags.find((known) => known === flagName)
-    if (name === undefined) continue
-    const { kind } = ingressFlags[name]
-    const text = inlineValue ?? args[index + 1] ?? ''
-    // A boolean flag never takes the next argument as its value: `--name` alone means true.
-    if (kind === 'bool') flags[name] = flag.parse(inlineValue ?? 'true')
-    else if (kind === 'list') flags[name] = text.split(',')
-    else flags[name] = kind === 'int' ? integer.parse(text) : text
-  }
-  return toControllerOptions(flags)
+  return toControllerOptions(flagsOfArgs(args))
+}
+
+/** Returns the flags that a container's `command` and `args` set validly, as the controller parses them. */
+export function flagsOfArgs(args: readonly string[]): Partial<IngressFlags> {
+  // `--` ends the flags of a wrapper, such as dumb-init. A scenario may write a flag with one dash.
+  const words = args.filter((arg) => arg !== '--').map((arg) => arg.replace(/^-(?=[a-z][a-z-])/, '--'))
+  const { values, given } = parseFlags(ingressFlags, words, { dialect: 'pflag' })
+  return Object.fromEntries(Object.entries(values).filter(([name]) => given.has(name)))
 }
 
 /** The inverse of `controllerOptionsOfArgs`. Options without a flag are omitted. */

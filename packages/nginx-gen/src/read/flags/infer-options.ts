@@ -12,7 +12,7 @@ import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { findConfigMap } from './controller-config-map.ts'
 import { type ControllerOptions, defaultControllerOptions } from './controller-options.ts'
-import { controllerOptionsOfArgs } from './from-flags.ts'
+import { flagsOfArgs, toControllerOptions } from './from-flags.ts'
 import { offlineGatewayOptions } from './gateway-options.ts'
 
 /** A container that runs an ingress-nginx compatible controller. */
@@ -125,10 +125,11 @@ function readControllers(workload: KubeObject): readonly InstalledController[] {
     if (!argv.some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg))) return []
     const variables = knownVariables(env ?? [], workload.metadata?.namespace || 'default')
     const expanded = argv.map((arg) => arg.replaceAll(/\$\((\w+)\)/g, (text, name) => variables.get(name) ?? text))
-    const shared = /--shared-gateways[= ](\S+)/.exec(expanded.join(' '))?.[1]?.split(',')
+    const flags = flagsOfArgs(expanded)
+    const shared = flags['shared-gateways']
     const gateway = shared && { gateway: { ...offlineGatewayOptions, shared } }
-    const servesWebhook = expanded.some((arg) => /^--validating-webhook(?:=.|$)/.test(arg))
-    return { workload, image, args: { ...controllerOptionsOfArgs(expanded), ...gateway }, servesWebhook }
+    const servesWebhook = Boolean(flags['validating-webhook'])
+    return { workload, image, args: { ...toControllerOptions(flags), ...gateway }, servesWebhook }
   })
 }
 
