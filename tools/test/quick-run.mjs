@@ -37,6 +37,7 @@ export const slowUnitTests = [
   'apps/ingress-ts/src/report/mistakes.test.ts',
   'apps/ingress-ts/src/serve.test.ts',
   'apps/kube-proxy-ts/src/main.test.ts',
+  'apps/kubewire/src/commands/accept-changes.test.ts',
   'apps/kubewire/src/commands/environments.test.ts',
   'apps/kubewire/src/commands/gitops.test.ts',
   'apps/kubewire/src/commands/lint-rules.test.ts',
