@@ -10,5 +10,8 @@ export function parseYamlBody(text: string): YamlBody {
   const [document] = decodeDocuments(text)
   if (document === undefined) return { value: null, duplicates: [] }
   if ('error' in document) return document
+  // COMPAT: go-yaml rejects a document of which aliases supply over 99%. It counts nodes, and this counts characters.
+  if (text.includes('*') && JSON.stringify(document.value).length > 100 * text.length)
+    return { error: 'document contains excessive aliasing' }
   return { value: document.value, duplicates: document.repeatedKeys?.().map(({ path }) => printFieldPath(path)) ?? [] }
 }

@@ -38,6 +38,22 @@ steps:
     headers: {content-type: application/yaml}
     body: "metadata: {name: strict}\ndata: {a: b, a: c}\n"
     expect: {status: 400}
+  - name: an alias is expanded
+    do: POST /api/v1/namespaces/{{ns}}/configmaps
+    headers: {content-type: application/yaml}
+    body: "metadata: {name: alias, labels: &labels {a: b}}\ndata: *labels\n"
+    expect: {status: 201, body: {data: {a: b}}}
+  - name: nested aliases that multiply the document are rejected
+    do: POST /api/v1/namespaces/{{ns}}/configmaps
+    headers: {content-type: application/yaml}
+    body: |
+      metadata: {name: nested}
+      a: &a [x, x, x, x, x, x, x, x]
+      b: &b [*a, *a, *a, *a, *a, *a, *a, *a]
+      c: &c [*b, *b, *b, *b, *b, *b, *b, *b]
+      d: &d [*c, *c, *c, *c, *c, *c, *c, *c]
+      e: [*d, *d, *d, *d, *d, *d, *d, *d]
+    expect: {status: 400}
   - name: a syntax error
     do: POST /api/v1/namespaces/{{ns}}/configmaps
     headers: {content-type: application/yaml}
