@@ -38,13 +38,13 @@ it.runIf(canRun)(
   },
 )
 
-it.runIf(canRun)('the default seeds find a planted fault: an ignored allow list', { timeout: 300_000 }, () => {
+it.runIf(canRun)('the default seeds find a planted fault: an ignored deny list', { timeout: 300_000 }, () => {
   const checkout = extractVersion(latest, mkdtempSync(join(tmpdir(), 'kwtest-planted-')))
   onTestFinished(() => rmSync(checkout, { recursive: true }))
   const path = join(checkout, 'packages/nginx-gen/src/read/annotations/source-ranges.ts')
   const source = readFileSync(path, 'utf8')
-  expect(source).toContain("directive('deny', 'all')")
-  writeFileSync(path, source.replace("directive('deny', 'all')", "directive('allow', 'all')"))
+  expect(source).toContain("'deny', literal(range)")
+  writeFileSync(path, source.replace("'deny', literal(range)", "'allow', literal(range)"))
 
   const { status, stdout, stderr } = against('--no-examples', `--release=${latest}`, `--newer=${checkout}`)
   expect(stdout, stderr).toMatch(/^unlisted: generateNginx, 403 → served .*\n {2}seed /m)
