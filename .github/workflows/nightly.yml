@@ -22,6 +22,8 @@ jobs:
       - run: node tools/properties.mjs --seconds 45
       # Fails if the workflow of `init --ci` passes an edit that breaks or opens a connection.
       - run: node tools/properties.mjs --seconds 1200 test/policy/workflow-mutations
+      # Fails if a rejected update of an Ingress opens its own paths, or closes those of others.
+      - run: node tools/properties.mjs --seconds 600 test/ingress/rejected-updates
 
   upstream:
     runs-on: ubuntu-24.04
