@@ -8,6 +8,7 @@
 -- - `timeouts`: the connect, send and read timeouts in seconds, if they differ from those in nginx.conf
 -- - `action`: the filters and timeouts of the Gateway API rule, if there is one
 -- - `retries`: the retries that are left. If nil, nginx enforces proxy_next_upstream_tries itself.
+-- - `hung`: for an auth subrequest, the set of the keys of the endpoints that have timed out. None is tried again.
 -- - `at_tries_limit`: set once nginx has allowed all the attempts of proxy_next_upstream_tries
 -- - `deadline`, `timed_out`, `awaits_upgrade`: set here for gateway_action.lua, which ends a late response
 
@@ -67,6 +68,19 @@ local function pick(backend, failed)
   return new_peer
 end
 
+-- Returns `peer`, or another endpoint if `peer` has already timed out for this auth subrequest. Returns nil if the
+-- picker has no other.
+local function unless_hung(peer, backend, hung, last_peer)
+  local _, status = ngx_balancer.get_last_failure()
+  if status == ngx.HTTP_GATEWAY_TIMEOUT then
+    hung[last_peer.key] = true
+  end
+  if hung[peer.key] then
+    peer = pick(backend, hung)
+  end
+  return peer and not hung[peer.key] and peer or nil
+end
+
 -- Reports whether the request asks to leave HTTP, as for a WebSocket. Some clients offer h2c (RFC 7540, 3.2) or TLS
 -- (RFC 2817) with every ordinary request.
 local function asks_for_upgrade()
@@ -118,6 +132,14 @@ local function use_next_endpoint(backend, ctx)
     ctx.kubewire_timed_out = status == ngx.HTTP_GATEWAY_TIMEOUT
   end
   local peer = pick(backend, failed_peers(ctx))
+  if peer and last_peer and ctx.kubewire_hung then
+    peer = unless_hung(peer, backend, ctx.kubewire_hung, last_peer)
+    if not peer then
+      -- Only a rule with a timeout, which sets `kubewire_action`, answers 504.
+      ctx.kubewire_timed_out = ctx.kubewire_action ~= nil
+      return ngx.exit(ngx.ERROR)
+    end
+  end
   if not peer then
     return ngx.exit(ngx.HTTP_BAD_GATEWAY)
   end
@@ -180,6 +202,7 @@ function _M.balance_question()
   ctx.kubewire_backend = backend
   -- The location of an auth subrequest has no proxy_next_upstream_tries, so limit the retries here.
   ctx.kubewire_retries = ctx.kubewire_retries or 2
+  ctx.kubewire_hung = ctx.kubewire_hung or {}
   return use_next_endpoint(backend, ctx)
 end
 

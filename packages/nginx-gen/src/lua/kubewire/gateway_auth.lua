@@ -33,7 +33,7 @@ function _M.ask(auth, seconds)
   var.gateway_auth_host = auth.host or var.host .. ((var.http_host or ""):match(":%d+$") or "")
   -- These fields tell balancer.lua that no endpoint has been tried yet, and that it may retry twice, but not after the
   -- rule's timeout. It sets `kubewire_timed_out` if the subrequest runs out of time.
-  ngx.ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_retries = 2 }
+  ngx.ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_retries = 2, kubewire_hung = {} }
   ngx.ctx.kubewire_action = seconds and { requestTimeout = seconds, endsOnTimeout = true }
 end
 
