@@ -61,6 +61,7 @@ const sources = [
   ].map((settings) => ({
     name: `${Object.keys(settings)} in the ConfigMap`,
     settings,
+    ...('denylist-source-range' in settings && { rejection: 'The Ingress that gets its requests inherits the list.' }),
     quarantine: inherited,
     rejectedUpdate: inherited,
     reload: 'One change of the ConfigMap must not close every host.',

@@ -5,12 +5,6 @@ import { groupBy, objectKey, type Problem, printRef } from '@kubewire/kube-model
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 
 /**
- * The message for a rejected Ingress that has no last good version, and has access rules such as authentication. Its
- * paths are denied, so that requests for them cannot reach another, unprotected Ingress.
- */
-export const deniedPathsMessage = 'its paths answer 503 (403 with auth-tls-secret), because it has access rules'
-
-/**
  * Appends what is served instead, if anything, to each error of a rejected Ingress. The text goes into `fallback`, the
  * part of a problem that describes its consequence.
  *
@@ -19,16 +13,12 @@ export const deniedPathsMessage = 'its paths answer 503 (403 with auth-tls-secre
  */
 export function explainRejections(problems: readonly Problem[], { outputs }: Pipeline): readonly Problem[] {
   const appendWhatIsServed = (problem: Problem): Problem => {
-    const { object, severity, fallback } = problem
+    const { object, severity, fallback, effect } = problem
     if (object.kind !== 'Ingress' || severity !== 'error') return problem
-    const version = outputs.ingressesToTranslate.get(objectKey(object.namespace, object.name))?.version
-    // `version` says what is served for the Ingress: nothing (`undefined`), the version in the cluster (`wanted`), an
-    // earlier one (`last-good`), or a denial of its paths (any other value).
-    if (version === undefined || version === 'wanted') return problem
-    return {
-      ...problem,
-      fallback: `${fallback}; ${version === 'last-good' ? 'its last good version is served' : deniedPathsMessage}`,
-    }
+    const outcome = outputs.ingressesToTranslate.get(objectKey(object.namespace, object.name))?.outcome
+    if (outcome === undefined) return problem
+    // The text of a rejection guesses the effect on other Ingresses, which `outcome` knows.
+    return { ...problem, fallback: `${effect === 'rejects' ? 'the Ingress is rejected' : fallback}; ${outcome}` }
   }
   const byField = groupBy(problems, ({ object, path }) => `${printRef(object)} ${path}`)
   return [...byField.values()].flatMap((fieldProblems) => {

@@ -16,7 +16,6 @@ import { findInvolvedObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
 import { certificateDetails, listServedCertificates } from './model-metrics.ts'
 import { createProblemReporter } from './problem-reporter.ts'
-import { deniedPathsMessage } from './rejections.ts'
 
 interface ReporterContext {
   readonly flags: IngressFlags
@@ -184,7 +183,7 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
       message: `nginx rejected the resulting configuration: ${why}`,
     })
   if (entry.kind === 'ingress') {
-    const outcome = whatIsServed(entry)
+    const { outcome } = entry
     log.error(`Ingress is quarantined until nginx accepts it, ${outcome}`, { ingress: key, message })
     recordEvent(entry.ingress, `${message}; ${outcome}`)
   } else if (entry.kind === 'setting') {
@@ -192,13 +191,6 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
     log.error('nginx rejected a ConfigMap value, it is not applied until nginx accepts it', { key, message })
     recordEvent(findInvolvedObject({ kind: 'ConfigMap', namespace, name }, pipeline), `setting ${key}: ${message}`)
   }
-}
-
-// Describes what clients get instead of a quarantined Ingress. `isDenied` means that it has access rules, so its paths
-// answer with an error rather than fall through to another Ingress.
-function whatIsServed({ servesLastGood, isDenied }: Extract<QuarantineEntry, { kind: 'ingress' }>): string {
-  if (servesLastGood) return 'its last good version is served'
-  return isDenied ? deniedPathsMessage : 'it is not served'
 }
 
 /** Warns that an object's new or changed access rule is not active, because nginx fails to reload. */

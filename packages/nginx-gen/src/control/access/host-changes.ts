@@ -6,7 +6,7 @@
 // `features` of a location or Ingress are its parsed annotations. `denied` is set if an invalid annotation makes it
 // reject every request.
 
-import { deepEqual, type Ingress, type ObjectRef } from '@kubewire/kube-model'
+import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
 import { clientCertificates } from '../../read/annotations/client-certificates.ts'
@@ -16,10 +16,11 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Location, Route } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
+import { type DeclaredProtection, listDeclaredProtections } from '../../read/protections/declared.ts'
 import { readProtections } from '../../read/protections/path-protections.ts'
+import { accessCheckKinds } from '../../read/protections/sources.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import {
-  createAnnotationTest,
   type HasAnnotation,
   type SettingsPair,
   withoutInheritedChanges,
@@ -59,33 +60,39 @@ export function compareHostAccess(
  * Reports whether the new version of an Ingress adds a kind of check that rejects clients which the old version admits.
  * Always false for a canary.
  */
-export function addsAccessCheck(
-  previous: ParsedIngress,
-  current: ParsedIngress,
-  { settings, options }: ReadContext,
-): boolean {
-  const textOf = ({ metadata }: Ingress, name: string): string =>
-    metadata?.annotations?.[`${options.annotationsPrefix}/${name}`]?.trim() ?? ''
-  const hasNewValue: HasAnnotation = (...names) =>
-    names.some((name) => !['', textOf(previous.ingress, name)].includes(textOf(current.ingress, name)))
-  const accessOf = ({ features, denialReason, isRejected, ingress }: ParsedIngress): PathAccess => {
-    const server = {
-      clientAuth: featureOf(features, clientCertificates),
-      snippet: featureOf(features, snippets).server,
-    }
-    // The annotations apply to all paths of the Ingress, so `/` stands for any of them.
-    const access = readProtections({ features, path: '/', server }, settings)
-    if (denialReason !== undefined)
-      return withPlaceholderChecks(access, createAnnotationTest(ingress, options.annotationsPrefix))
-    // The new value of a check may be the one that did not parse.
-    return isRejected ? { ...access, checks: withPlaceholderChecks(access, hasNewValue).checks } : access
+export function addsAccessCheck(previous: ParsedIngress, current: ParsedIngress, context: ReadContext): boolean {
+  if (current.isCanary) return false
+  const before = listDeclaredProtections(previous.ingress, context)
+  // A typo can move an existing check into a block.
+  const after = listDeclaredProtections(current.ingress, context).filter(
+    ({ kind, directive }) => kind !== 'nested' || !before.some((existing) => existing.directive === directive),
+  )
+  return addsProtection(compareAccess(versionAccess(previous, before, context), versionAccess(current, after, context)))
+}
+
+/** Returns the parsed checks of a version, with a placeholder for each certain protection, which may not have parsed. */
+function versionAccess(
+  { features, denialReason }: ParsedIngress,
+  declared: readonly DeclaredProtection[],
+  { settings }: ReadContext,
+): PathAccess {
+  const server = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
+  // The annotations apply to all paths of the Ingress, so `/` stands for any of them.
+  const access = readProtections({ features, path: '/', server }, settings)
+  const kinds = declared.filter(({ isCertain }) => isCertain).map(({ kind }) => kind)
+  const placeholders = (isOfAccessPhase: boolean): object =>
+    Object.fromEntries(
+      kinds
+        .filter((kind) => accessCheckKinds.some((one) => one === kind) === isOfAccessPhase)
+        .map((kind) => [kind, kind]),
+    )
+  return {
+    ...access,
+    checks: { ...access.checks, ...placeholders(true) },
+    mandatoryChecks: { ...access.mandatoryChecks, ...placeholders(false) },
+    allowlistAdmitsAll: access.allowlistAdmitsAll && !kinds.includes('allowlist'),
+    satisfiesAny: access.satisfiesAny && denialReason === undefined,
   }
-  // An `auth-tls-secret` that does not parse leaves no client certificate settings to compare.
-  const addsUnreadableCa =
-    current.isRejected &&
-    hasNewValue('auth-tls-secret') &&
-    [previous, current].every(({ features }) => featureOf(features, clientCertificates) === undefined)
-  return !current.isCanary && (addsUnreadableCa || addsProtection(compareAccess(accessOf(previous), accessOf(current))))
 }
 
 /**

@@ -1,23 +1,15 @@
-// Chooses which version of an Ingress is translated into nginx configuration. The first usable version in this order
-// wins:
-//
-// 1. `wanted`: the current version, as it is in the cluster, unless it is invalid or quarantined (rejected by nginx).
-// 2. `last-good`: the last version that nginx accepted, unless it lacks a protection of the current one.
-// 3. `denial`: a substitute whose paths answer 503 instead of falling through to another Ingress. Only an Ingress with
-//    access rules has one.
-// 4. `prefix-denial`: a denial without regexes.
+// Chooses which version of an Ingress is translated into nginx configuration. That is `wanted`, the version in the
+// cluster, unless it is invalid or quarantined (rejected by nginx). fallback-versions.ts has the alternatives.
 //
 // `ingressReader` parses and validates a version.
 
-import { deepEqual, type Ingress, keyOf, objectKey, type Problem } from '@kubewire/kube-model'
-import { mayKeepLastValidVersion } from '../../generate/translate-cluster.ts'
-import { buildDenialIfProtected } from '../../read/translate/denial.ts'
+import { deepEqual, type Ingress, keyOf, objectKey, type Problem, printProblem } from '@kubewire/kube-model'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
-import { addsAccessCheck } from '../access/host-changes.ts'
 import { getObjectByKey } from '../graph/inputs.ts'
-import type { IngressVersion, QuarantinedIngress } from '../quarantine/quarantine.ts'
+import type { QuarantinedIngress } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { diagnoseIngressClass } from './diagnostics.ts'
+import { chooseFallback, describeFallback, parseLastGood } from './fallback-versions.ts'
 import type { ChosenIngress } from './outputs.ts'
 import type { PipelineSettings, StageContext } from './stage-parts.ts'
 
@@ -42,41 +34,37 @@ export function chooseVersion(key: string, parts: StageContext): { inCluster?: I
     outputs.putDiagnostics(diagnoseIngressClass(inCluster, context))
     return {}
   }
-  outputs.putProblems([...selectionProblems, ...(parsedCurrent?.problems ?? [])])
+  const chosen = chooseAmongVersions(inCluster, parsedCurrent, quarantined, parts)
+  for (const problem of [...selectionProblems, ...(parsedCurrent?.problems ?? [])]) {
+    // Only new keys are reported, and a later update can have the same error but close more.
+    const outcome = problem.effect === 'rejects' ? (chosen?.outcome ?? '') : ''
+    outputs.problems.put(printProblem(problem) + outcome, problem)
+  }
+  return chosen === undefined ? { inCluster } : { inCluster, chosen }
+}
 
-  // `isRejected` marks an invalid version. While the TLS Secret of a valid one is still being fetched, only the last
-  // good version may be served.
-  const isWaitingForSecret = parsedCurrent?.isRejected === false && awaitsCertificate(inCluster, parts)
-  // With `isLastGood`, a version is exempt from the ConfigMap's annotation risk level and word blocklist.
-  const parseFallback = (ingress: Ingress | undefined): ParsedIngress | undefined =>
-    ingress && ingressReader(ingress, /* isLastGood */ true)
-  const parseLastGood = (): ParsedIngress | undefined => {
-    // `mayKeepLastValidVersion` is false only for a catch-all Ingress that `--disable-catch-all` forbids.
-    if (!selectionProblems.every(mayKeepLastValidVersion)) return undefined
-    const lastGood = quarantine.lastGoodIngress(inCluster, context)
-    if (lastGood === undefined || !isSelected(lastGood, /* problems */ [])) return undefined
-    const parsed = parseFallback(lastGood)
-    if (parsed === undefined || (isWaitingForSecret && quarantined === undefined)) return parsed
-    // A spec that failed inspection must not be parsed, so its annotations are read with the last good spec.
-    const current = parsedCurrent ?? ingressReader({ ...inCluster, spec: lastGood.spec ?? {} })
-    // Do not fall back to a version that lacks an access check which the rejected or quarantined version adds.
-    return addsAccessCheck(parsed, current, context) ? undefined : parsed
+/** `current` is `undefined` if the spec has failed inspection. */
+function chooseAmongVersions(
+  inCluster: Ingress,
+  current: ParsedIngress | undefined,
+  quarantined: QuarantinedIngress | undefined,
+  parts: StageContext,
+): ChosenIngress | undefined {
+  const sources = { quarantine: parts.quarantine, settings: parts.settings() }
+  const rejectedVersions = quarantined?.rejectedVersions ?? []
+  if (current?.isRejected === false) {
+    const isWaitingForSecret = awaitsCertificate(inCluster, parts)
+    if (!isWaitingForSecret && !rejectedVersions.some(({ version }) => version === 'wanted'))
+      return { inCluster, version: 'wanted', parsed: current }
+    if (quarantined === undefined) {
+      // While a TLS Secret of a valid version is still being fetched, only the last good version may be served.
+      const parsed = parseLastGood(inCluster, sources)
+      return parsed && { inCluster, version: 'last-good', parsed, lastGood: parsed.ingress }
+    }
   }
-  const parseVersion: { readonly [V in IngressVersion]: () => ParsedIngress | undefined } = {
-    wanted: () => (isWaitingForSecret ? undefined : parsedCurrent),
-    'last-good': parseLastGood,
-    denial: () => (isWaitingForSecret ? undefined : parseFallback(buildDenialIfProtected(inCluster, context))),
-    // The last resort: a denial in which each regex is shortened to its literal prefix, in case nginx cannot compile
-    // it.
-    'prefix-denial': () =>
-      isWaitingForSecret ? undefined : parseFallback(buildDenialIfProtected(inCluster, context, 'prefixes')),
-  }
-  for (const version of ['wanted', 'last-good', 'denial', 'prefix-denial'] as const) {
-    if (quarantined?.rejectedVersions.some((rejected) => rejected.version === version)) continue
-    const parsed = parseVersion[version]()
-    if (parsed?.isRejected === false) return { inCluster, chosen: { inCluster, version, parsed } }
-  }
-  return { inCluster }
+  const fallback = chooseFallback(inCluster, rejectedVersions, sources)
+  const { context } = sources.settings
+  return fallback && { inCluster, ...fallback, outcome: describeFallback(inCluster, fallback.parsed.ingress, context) }
 }
 
 /**

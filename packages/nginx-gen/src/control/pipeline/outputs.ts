@@ -66,6 +66,10 @@ export interface ChosenIngress {
   readonly version: IngressVersion
   /** The chosen version, with its annotations parsed. */
   readonly parsed: ParsedIngress
+  /** Unless the version is `wanted`: the last good version, which is served or which a denial holds back. */
+  readonly lastGood?: Ingress | undefined
+  /** For a rejected or quarantined Ingress: what is served or closed instead, for messages. */
+  readonly outcome?: string
 }
 
 /** The tables that all stages share. A table's comment says "as keys" if the keys are the data. */
@@ -93,11 +97,11 @@ export class PipelineOutputs {
 
   // Ingresses, by `namespace/name`
 
-  /** The Ingresses that are served in their current or last good version. */
+  /** The Ingresses that are served in their current or last good version, or whose denial holds the latter back. */
   readonly servedIngresses: PipelineTable<ServedIngress>
   /**
-   * The Ingresses to translate, without the host names that they may not use. Unlike `servedIngresses`, it includes the
-   * replacements that answer 503 in place of rejected Ingresses.
+   * The Ingresses to translate, without the host names that they may not use. A rejected Ingress may have a replacement
+   * that answers 503.
    */
   readonly ingressesToTranslate: PipelineTable<ChosenIngress>
   /** Called when an entry of `ingressesToTranslate` has changed. ingress-stages.ts sets it. */

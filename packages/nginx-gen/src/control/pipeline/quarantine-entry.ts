@@ -1,19 +1,9 @@
-// Builds the quarantine entry for an Ingress that nginx has rejected, for `Pipeline.createQuarantineEntryBuilder`. The
-// entry lists the rejected versions, so that the next update tries another. The versions are tried in this order:
-//
-// 1. `wanted`: the Ingress as it is in the cluster.
-// 2. `last-good`: the last version that nginx accepted.
-// 3. `denial`: a substitute that answers 503 on the same paths. Only an Ingress with access rules has one.
-// 4. `prefix-denial`: a denial in which each regex path is shortened to its literal prefix.
-//
-// If none is left, the Ingress is not served at all.
+// Builds the quarantine entry for an Ingress that nginx has rejected. The entry lists the rejected versions, so that the
+// next update tries another (fallback-versions.ts). If none is left, the Ingress is not served at all.
 
-import type { Ingress } from '@kubewire/kube-model'
-import { buildDenialIfProtected } from '../../read/translate/denial.ts'
-import type { ParsedIngress } from '../../read/translate/drafts.ts'
-import { addsAccessCheck } from '../access/host-changes.ts'
 import type { Quarantine, QuarantineEntry } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
+import { chooseFallback, describeFallback } from './fallback-versions.ts'
 import type { IngressGroups } from './ingress-groups.ts'
 import type { ChosenIngress } from './outputs.ts'
 import type { PipelineSettings } from './stage-parts.ts'
@@ -47,13 +37,12 @@ export function buildQuarantineEntry(
   // If the Ingress has not changed since nginx accepted it, a change elsewhere has broken both versions.
   const isLastGoodRejected = lastGood !== undefined && isSameIngress(lastGood, ingress)
   if (isLastGoodRejected) rejectedVersions.push({ version: 'last-good', parsed })
-  const servesLastGood = lastGood !== undefined && !isLastGoodRejected && mayServeLastGood(lastGood, parsed, settings)
+  const fallback = chooseFallback(ingress, rejectedVersions, { quarantine, settings })
 
   // The other Ingresses on the same hosts. A change to one of them releases the entry.
   const ingressesSharingHosts = groups
     .ingressesSharingHosts(parsed)
     .flatMap((other) => chosenIngresses.get(other)?.inCluster ?? [])
-  const hasDenialLeft = version !== 'prefix-denial' && buildDenialIfProtected(ingress, settings.context) !== undefined
   return [
     {
       kind: 'ingress',
@@ -62,15 +51,8 @@ export function buildQuarantineEntry(
       ingress,
       rejectedVersions,
       ingressesSharingHosts,
-      servesLastGood,
-      // This applies only if `servesLastGood` is false.
-      isDenied: hasDenialLeft,
+      servesLastGood: fallback?.version === 'last-good',
+      outcome: fallback ? describeFallback(ingress, fallback.parsed.ingress, settings.context) : 'it is not served',
     },
   ]
-}
-
-/** The last good version must not be served if the rejected one adds a kind of access check, such as authentication. */
-function mayServeLastGood(lastGood: Ingress, rejected: ParsedIngress, settings: PipelineSettings): boolean {
-  const parsedLastGood = settings.ingressReader(lastGood, /* isLastGood */ true)
-  return !addsAccessCheck(parsedLastGood, rejected, settings.context)
 }

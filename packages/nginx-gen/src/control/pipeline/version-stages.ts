@@ -16,6 +16,7 @@ import { findIngressesOverBlockLimit, needsServerBlocks, serverBlockLimit } from
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { chooseVersion } from './choose-version.ts'
+import { describeFallback } from './fallback-versions.ts'
 import type { ChosenIngress } from './outputs.ts'
 import type { StageContext } from './stage-parts.ts'
 
@@ -51,8 +52,7 @@ export function addVersionStages(parts: StageContext): VersionStages {
     const { inCluster, chosen } = chooseVersion(key, parts)
     if (inCluster === undefined) return
     const { annotationsPrefix, hostOwnership } = settings().context.options
-    const served = chosen?.version === 'last-good' ? chosen.parsed.ingress : inCluster
-    const claimant = buildIngressClaimant(inCluster, annotationsPrefix, served)
+    const claimant = buildIngressClaimant(inCluster, annotationsPrefix, chosen?.lastGood)
     // `--host-ownership` reserves host names for their owners. Without it, only exact `server-alias` names can be lost.
     if (hostOwnership || claimant.claims.some(competesWithAliases)) claimants.put(key, claimant)
     if (chosen === undefined) return
@@ -90,11 +90,15 @@ export function addVersionStages(parts: StageContext): VersionStages {
     const parsed = restrictIngress(chosen.parsed, { rejectedClaims, exceedsServerBlockLimit }, settings(), problems)
     outputs.putProblems(problems)
     if (parsed === undefined) return
-    outputs.ingressesToTranslate.put(key, { inCluster, version, parsed })
-    // Only a version that is really served may later become the last good one, so denials are not recorded.
-    const isDenial = version === 'denial' || version === 'prefix-denial'
-    if (!isDenial && !exceedsServerBlockLimit)
-      outputs.servedIngresses.put(key, { ingress: chosen.parsed.ingress, inCluster })
+    if (exceedsServerBlockLimit) {
+      const outcome = describeFallback(inCluster, parsed.ingress, settings().context)
+      outputs.ingressesToTranslate.put(key, { inCluster, version, parsed, outcome })
+      return
+    }
+    outputs.ingressesToTranslate.put(key, { ...chosen, parsed })
+    // A denial never becomes the last good version. It keeps the one that there is.
+    const ingress = version === 'wanted' ? chosen.parsed.ingress : chosen.lastGood
+    if (ingress !== undefined) outputs.servedIngresses.put(key, { ingress, inCluster })
   })
   return { ingressStage, ownershipStage, claimants: allClaimants }
 }

@@ -33,8 +33,8 @@ export interface QuarantinedIngress {
   /** The rejected versions, in the order in which they were rejected. */
   readonly rejectedVersions: readonly { readonly version: IngressVersion; readonly parsed: ParsedIngress }[]
   readonly servesLastGood: boolean
-  /** Whether its paths answer 503 if no last good version is served. */
-  readonly isDenied?: boolean
+  /** What is served or closed instead, for messages. */
+  readonly outcome: string
   /** The other Ingresses on its hosts. A change to one of them releases this entry. */
   readonly ingressesSharingHosts: readonly Ingress[]
 }
@@ -164,14 +164,25 @@ export class Quarantine {
       if (!this.#graph.hasReaders(inputName({ kind: 'secrets', key }))) this.lastGood.tlsSecrets.delete(key)
   }
 
+  /** Returns the last version with the same UID that nginx accepted. */
+  storedLastGood(current: Ingress): Ingress | undefined {
+    const version = this.lastGood.ingresses.get(keyOf(current))
+    return version?.metadata?.uid === current.metadata?.uid ? version : undefined
+  }
+
   /**
    * Returns the last good version of an Ingress, without the snippets that the ConfigMap's risk level or word blocklist
-   * now forbids. Returns `undefined` if there is no version with the same UID, or if one of those snippets may restrict
-   * access.
+   * now forbids. Returns `undefined` if there is none, or if one of those snippets may restrict access.
+   *
+   * @param isNeeded - says, by name, which snippets the caller serves
    */
-  lastGoodIngress(current: Ingress, { settings, options }: ReadContext): Ingress | undefined {
-    const lastGoodVersion = this.lastGood.ingresses.get(keyOf(current))
-    if (lastGoodVersion === undefined || lastGoodVersion.metadata?.uid !== current.metadata?.uid) return undefined
+  lastGoodIngress(
+    current: Ingress,
+    { settings, options }: ReadContext,
+    isNeeded: (name: string) => boolean = () => true,
+  ): Ingress | undefined {
+    const lastGoodVersion = this.storedLastGood(current)
+    if (lastGoodVersion === undefined) return undefined
     const annotations = Object.entries(lastGoodVersion.metadata?.annotations ?? {})
     const isSnippet = (name: string): boolean =>
       name.startsWith(`${options.annotationsPrefix}/`) && name.endsWith('-snippet')
@@ -181,9 +192,10 @@ export class Quarantine {
       settings['annotation-value-word-blocklist'].some((word) => snippet.includes(word))
     const forbidden = annotations.filter(([name, text]) => isSnippet(name) && isForbidden(text))
     if (forbidden.length === 0) return lastGoodVersion
-    const mayRestrictAccess = forbidden.some(([key, text]) =>
-      isProtectiveSnippet(key.slice(options.annotationsPrefix.length + 1), text, options.extraFamilies),
-    )
+    const mayRestrictAccess = forbidden.some(([key, text]) => {
+      const name = key.slice(options.annotationsPrefix.length + 1)
+      return isNeeded(name) && isProtectiveSnippet(name, text, options.extraFamilies)
+    })
     if (mayRestrictAccess) return undefined
     const kept = Object.fromEntries(annotations.filter((annotation) => !forbidden.includes(annotation)))
     return { ...lastGoodVersion, metadata: { ...lastGoodVersion.metadata, annotations: kept } }

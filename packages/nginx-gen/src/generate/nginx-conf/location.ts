@@ -35,6 +35,7 @@ import {
   type PlacedOutput,
 } from '../../read/model/placed-output.ts'
 import type { Server } from '../../read/model/server.ts'
+import { renderHealthException } from '../../read/translate/apply-denial.ts'
 import { withConnectionPool } from './connection-pools.ts'
 import { renderFastcgiHeaders } from './fastcgi-headers.ts'
 import { withoutInherited } from './inherit.ts'
@@ -110,6 +111,7 @@ function renderDeniedSettings(location: Location, server: Server, render: Render
       ...logs,
       ...renderHsts(location, server, render),
       ...renderDefaultBodyLimit(render),
+      ...renderHealthException(server.host, render.model.options),
       directive('return', 503),
     ],
     server: [],

@@ -31,6 +31,7 @@ import {
   type WwwRedirect,
   wwwRedirectTarget,
 } from '../../read/model/server.ts'
+import { renderHealthException } from '../../read/translate/apply-denial.ts'
 import { renderChallengeBreaks, withoutInheritedChecks } from './challenge-exemptions.ts'
 import { renderListeners } from './listeners.ts'
 import { renderLocation } from './location.ts'
@@ -61,7 +62,7 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
     ...renderCertificates(server, render),
     ...renderBlockedClients(render),
     ...(isDenied
-      ? [directive('return', 403)]
+      ? [...renderHealthException(server.host, model.options), directive('return', 403)]
       : [...renderChallengeBreaks(server), ...renderClientAuth(server.clientAuth, render)]),
     ...(server.proxyTls === undefined || isDenied ? [] : renderServerProxyTls(server.proxyTls, render.filePath)),
     ...(server.snippet === undefined ? [] : [renderUserSnippet(server.snippet)]),

@@ -1,5 +1,5 @@
 // Decides what protects a path, from its annotations, snippets, the main ConfigMap, a route's filters and an
-// extension's annotations. For an Ingress whose annotations cannot be parsed, see `declaresProtection`.
+// extension's annotations. For an Ingress whose annotations cannot be parsed, see declared.ts.
 
 import type { RuleTarget } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'

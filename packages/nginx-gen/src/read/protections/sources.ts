@@ -4,9 +4,7 @@
 import { deepEqual } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
-import { flag } from '../../language/values/values.ts'
 import { annotations } from '../annotations/registry.ts'
-import type { Settings } from '../config-map/registry.ts'
 import { accessRestrictionPattern } from '../config-map/security.ts'
 import type { Family, ResolveContext } from '../model/annotation.ts'
 import type { FeatureValues } from '../model/location.ts'
@@ -36,7 +34,7 @@ export const checkSources: readonly CheckSource[] = [
 ]
 
 /** The one access annotation that can only lift a restriction. */
-const globalAuthSwitch = 'enable-global-auth'
+export const globalAuthSwitch = 'enable-global-auth'
 
 type Families = readonly Family<unknown>[]
 
@@ -60,20 +58,6 @@ export function isAccessAnnotation(name: string, text: string, extraFamilies: Fa
 /** Reports whether serving an Ingress without this snippet could admit a request that the snippet rejects. */
 export function isProtectiveSnippet(name: string, text: string, extraFamilies: Families = noFamilies): boolean {
   return name === 'modsecurity-snippet' || isAccessAnnotation(name, text, extraFamilies)
-}
-
-/** Reports whether an Ingress is meant to be protected, for one whose annotations cannot be applied. */
-export function declaresProtection(
-  annotationTexts: ReadonlyMap<string, string>,
-  settings: Settings,
-  extraFamilies: Families = noFamilies,
-): boolean {
-  const skipsGlobalAuth = flag.parse(annotationTexts.get(globalAuthSwitch) ?? '') === false
-  const inheritsCheck = checkSources.some(
-    ({ kind, setting }) =>
-      setting !== undefined && settings[setting].length > 0 && !(kind === 'external' && skipsGlobalAuth),
-  )
-  return inheritsCheck || [...annotationTexts].some(([name, text]) => isAccessAnnotation(name, text, extraFamilies))
 }
 
 /** A directive's name and arguments. */

@@ -41,6 +41,8 @@ it.each([
   [{ 'auth-type': 'basic', 'use-regex': 'ture' }, {}, '/[a-z]dmin', 503, 200],
   [{}, { 'global-auth-url': 'http://auth.example/' }, '/admin', 503, 200],
   [{ 'enable-global-auth': 'false' }, { 'global-auth-url': 'http://auth.example/' }, '/admin', 200, 200],
+  [{}, { 'whitelist-source-range': '10.0.0.0/8, 127.0.0.1' }, '/admin', 503, 200],
+  [{}, { 'denylist-source-range': '203.0.113.0/24' }, '/admin', 200, 200],
   [{ 'configuration-snippet': 'add_header a b;' }, {}, '/admin', 200, 200],
   [{ 'auth-type': 'basic', canary: 'true' }, {}, '/admin', 200, 200],
 ])(
@@ -93,6 +95,13 @@ describe('an Ingress with access rules that exceeds a limit returns 503 on its o
     expect(translation.problems).toContainEqual(expect.objectContaining({ code: 'NGX_BUDGET' }))
     expect([statusOf(translation, '/admin'), statusOf(translation, '/shop')]).toEqual([503, 200])
     expect(translation.refused).toMatchObject([{ name: 'admin' }])
+  })
+
+  it('a rejected Ingress with client certificates and no server block left', () => {
+    const annotations = { 'auth-tls-secret': 'shop/ca', 'limit-rps': 'many' }
+    const late = simpleIngress('admin', annotations, { host: 'a.example.org', path: '/admin', creationMinute: 5 })
+    const translation = translated([simpleIngress('a'), late], { maxServerBlocks: 0 })
+    expect([statusOf(translation, '/admin'), statusOf(translation, '/shop')]).toEqual([503, 200])
   })
 
   it('a named capture group with no server block left', () => {

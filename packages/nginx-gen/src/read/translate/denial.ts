@@ -1,8 +1,7 @@
 // Builds a "denial": a synthetic Ingress that takes the place of a rejected one, if that one has access rules such as
 // authentication or an allow list. Without it, requests could fall through to another Ingress that lacks those rules.
 //
-// A denial has the paths of the rejected Ingress, and a marker. The code that builds nginx's locations finds the marker
-// with `denialMarkerOf`, and makes those paths return 503.
+// A denial has the paths of the rejected Ingress, and a marker. apply-denial.ts makes those paths return 503.
 
 import type { Ingress, IngressPath } from '@kubewire/kube-model'
 import { captureGroupNames } from '../../language/syntax/snippet.ts'
@@ -10,37 +9,42 @@ import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { flag } from '../../language/values/values.ts'
 import { withoutCaptureNames } from '../annotations/captures.ts'
 import { isValidPathRegex } from '../annotations/rewrite.ts'
-import type { ControllerOptions } from '../flags/controller-options.ts'
-import type { ExtendedOptions } from '../model/extended-options.ts'
-import { declaresProtection, isAccessAnnotation } from '../protections/sources.ts'
-import type { ReadContext } from './drafts.ts'
+import {
+  annotationTextsOf,
+  type HostProtection,
+  listDeclaredProtections,
+  type ProtectionsContext,
+} from '../protections/declared.ts'
 import { hasTooManyCertificates } from './expanded-size.ts'
 import { findInvalidField } from './inspect-ingress.ts'
 
 /** The key that marks an Ingress as a denial. A symbol survives copying, and cannot come from the cluster. */
-const denialMarker: unique symbol = Symbol('denial')
+export const denialMarker: unique symbol = Symbol('denial')
 
-/**
- * The host-wide protection that a rejected Ingress had, which determines what else its denial blocks:
- *
- * - `client-certificates`: every request for the host gets 403.
- * - `server-snippet`: the snippet is replaced with one that returns 503. A host uses the `server-snippet` of only its
- *   first Ingress that has one, so the replacement has no effect if another Ingress comes first.
- */
-export type HostProtection = 'client-certificates' | 'server-snippet'
+type IngressSpec = NonNullable<Ingress['spec']>
+type IngressRule = NonNullable<IngressSpec['rules']>[number]
 
-/** The marker on a denial. `hostProtection` is set if it blocks whole hosts as well as its paths. */
-interface DenialMarker {
+export interface DenialMarker {
+  /**
+   * Set if the denial closes whole hosts as well as its paths:
+   *
+   * - `client-certificates`: every request for the host gets 403.
+   * - `server-snippet`: the snippet is replaced with one that returns 503. A host uses the `server-snippet` of only its
+   *   first Ingress that has one, so the replacement has no effect if another Ingress comes first.
+   */
   readonly hostProtection: HostProtection | undefined
+  /** Set if the denial has the host settings of a last good version. It says which version each name comes from. */
+  readonly versions?: {
+    readonly lastGoodHosts: ReadonlySet<string>
+    readonly currentHosts: ReadonlySet<string>
+    readonly currentAliases: ReadonlySet<string>
+    readonly currentTls: NonNullable<IngressSpec['tls']>
+  }
 }
 
 /** Returns the marker if the Ingress is a denial or a copy of one, and otherwise `undefined`. */
 export function denialMarkerOf(ingress: Ingress): DenialMarker | undefined {
   return (ingress as { readonly [denialMarker]?: DenialMarker })[denialMarker]
-}
-
-type DenialContext = Pick<ReadContext, 'settings'> & {
-  readonly options: ControllerOptions & Partial<Pick<ExtendedOptions, 'extraFamilies'>>
 }
 
 /**
@@ -51,17 +55,16 @@ type DenialContext = Pick<ReadContext, 'settings'> & {
  * - `routed` also shortens them, and omits the host-wide protection. The denial then adds no server block to
  *   nginx.conf, because Lua can serve its paths from the routing table in shared memory.
  */
-type DenialMode = 'whole' | 'prefixes' | 'routed'
+export type DenialMode = 'whole' | 'prefixes' | 'routed'
 
 /** Returns the denial for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules. */
 export function buildDenialIfProtected(
   ingress: Ingress,
-  context: DenialContext,
+  context: ProtectionsContext,
   mode: DenialMode = 'whole',
 ): Ingress | undefined {
-  const annotationValues = controllerAnnotations(ingress, context)
-  if (isCanary(annotationValues)) return undefined
-  if (!declaresProtection(annotationValues, context.settings, context.options.extraFamilies)) return undefined
+  const isProtected = denialMarkerOf(ingress) !== undefined || listDeclaredProtections(ingress, context).length > 0
+  if (!isProtected || isCanary(ingress, context)) return undefined
   return buildDenial(ingress, context, mode, mode === 'routed' ? undefined : hostProtectionOf(ingress, context))
 }
 
@@ -71,11 +74,10 @@ export function buildDenialIfProtected(
  */
 export function buildStrictDenial(
   ingress: Ingress,
-  context: DenialContext,
+  context: ProtectionsContext,
   hostProtection?: HostProtection,
 ): Ingress | undefined {
-  const annotationValues = controllerAnnotations(ingress, context)
-  return isCanary(annotationValues)
+  return isCanary(ingress, context)
     ? undefined
     : buildDenial(ingress, context, 'whole', hostProtection ?? hostProtectionOf(ingress, context))
 }
@@ -88,44 +90,33 @@ export function describeDenialEffect(denial: Ingress): string {
   return `all requests for its hosts get ${status}`
 }
 
-/**
- * Reports whether the annotations define a canary. A canary needs no denial, since the access rules of its main Ingress
- * apply.
- */
-function isCanary(annotationValues: ReadonlyMap<string, string>): boolean {
-  return flag.parse(annotationValues.get('canary')?.trim() ?? '') === true
+/** A canary needs no denial, since the access rules of its main Ingress apply. */
+export function isCanary(ingress: Ingress, { options }: ProtectionsContext): boolean {
+  return flag.parse(annotationTextsOf(ingress, options).get('canary') ?? '') === true
 }
 
-/** Returns the annotations that have the controller's prefix, keyed by name without that prefix. */
-function controllerAnnotations({ metadata }: Ingress, { options }: DenialContext): ReadonlyMap<string, string> {
-  const prefix = `${options.annotationsPrefix}/`
-  const annotationValues = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
-  return new Map(annotationValues.map(([key, text]) => [key.slice(prefix.length), text]))
+/** Returns the certain or possible host-wide protection of an Ingress, if any. */
+export function hostProtectionOf(ingress: Ingress, context: ProtectionsContext): HostProtection | undefined {
+  return listDeclaredProtections(ingress, context).find(({ ofHost }) => ofHost !== undefined)?.ofHost
 }
 
-/**
- * Returns the host-wide protection of an Ingress, if any. If snippets are disabled, a `server-snippet` never protected
- * the host, so it must not block it now.
- */
-export function hostProtectionOf(ingress: Ingress, context: DenialContext): HostProtection | undefined {
-  const annotationValues = controllerAnnotations(ingress, context)
-  if (annotationValues.has('auth-tls-secret')) return 'client-certificates'
-  const restrictsHost =
-    context.settings['allow-snippet-annotations'] &&
-    isAccessAnnotation('server-snippet', annotationValues.get('server-snippet') ?? '')
-  return restrictsHost ? 'server-snippet' : undefined
+/** Reports whether an Ingress turns the paths of its hosts into regexes. */
+export function usesRegexPaths(ingress: Ingress, { options }: ProtectionsContext): boolean {
+  const texts = annotationTextsOf(ingress, options)
+  // An invalid `use-regex` value counts as true, because its author may have meant that.
+  if (flag.parse(texts.get('use-regex') || 'false') ?? true) return true
+  const target = texts.get('rewrite-target')
+  const paths = (ingress.spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
+  return Boolean(target) && paths.some(({ path }) => target !== '/' || (path || '/') !== '/')
 }
 
 function buildDenial(
   ingress: Ingress,
-  context: DenialContext,
+  context: ProtectionsContext,
   mode: DenialMode,
   hostProtection: HostProtection | undefined,
 ): Ingress {
-  const annotationValues = controllerAnnotations(ingress, context)
-  // An invalid `use-regex` value counts as true, because its author may have meant that.
-  const isRegexEnabled = flag.parse(annotationValues.get('use-regex')?.trim() || 'false') ?? true
-  const usesRegex = isRegexEnabled || annotationValues.has('rewrite-target')
+  const usesRegex = usesRegexPaths(ingress, context)
   const rules = deniedRules(ingress, context, mode, usesRegex)
   // `defaultBackend` is dropped, so that a denial forwards no request to it.
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
@@ -140,21 +131,18 @@ function buildDenial(
   return denial
 }
 
-type IngressSpec = NonNullable<Ingress['spec']>
-type IngressRule = NonNullable<IngressSpec['rules']>[number]
-
 /**
  * Reports whether a part of a spec is neither malformed nor looks malicious. Other parts are dropped, so that the
  * denial is not rejected too.
  */
-function isValidSpec(spec: IngressSpec, { options }: DenialContext): boolean {
+function isValidSpec(spec: IngressSpec, { options }: ProtectionsContext): boolean {
   return findInvalidField({ spec }, options) === undefined
 }
 
 /** Returns the rules of a denial: the valid hosts of the rejected Ingress, each with its valid paths. */
-function deniedRules(
+export function deniedRules(
   ingress: Ingress,
-  context: DenialContext,
+  context: ProtectionsContext,
   mode: DenialMode,
   usesRegex: boolean,
 ): readonly IngressRule[] {
@@ -176,7 +164,7 @@ function deniedRules(
  */
 function denialAnnotations(
   { metadata }: Ingress,
-  { options }: DenialContext,
+  { options }: ProtectionsContext,
   usesRegex: boolean,
 ): Record<string, string> {
   const prefix = `${options.annotationsPrefix}/`

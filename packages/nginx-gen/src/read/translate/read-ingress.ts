@@ -6,13 +6,11 @@ import { type Ingress, refOf } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { canary } from '../annotations/canary.ts'
 import { listCaptureGroups } from '../annotations/captures.ts'
-import { clientCertificates } from '../annotations/client-certificates.ts'
-import { snippets } from '../annotations/snippets.ts'
 import { featureOf } from '../model/annotation.ts'
-import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { markExtensionProtections } from '../protections/sources.ts'
-import { denialMarkerOf, type HostProtection } from './denial.ts'
+import { applyDenial } from './apply-denial.ts'
+import { denialMarkerOf } from './denial.ts'
 import type { ParsedIngress, ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 import { IngressAnnotationParser, namespaceOf } from './reading.ts'
@@ -43,7 +41,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
     const denial = denialMarkerOf(ingress)
     // A denial must not be rejected for its risk level or blocked words.
     const parsed = readWithCache(ingress, context, cache, denial !== undefined || skipsRiskChecks)
-    return denial === undefined ? parsed : applyDenial(parsed, denial.hostProtection)
+    return denial === undefined ? parsed : applyDenial(parsed, denial, cache.defaultFeatures, context.options)
   }
 }
 
@@ -133,26 +131,6 @@ function internFeatures(
 /** Changed Ingresses leave stale entries behind, so a cache is cleared when it far outgrows the cluster. */
 function clearIfOversized(cache: Map<string, FeatureValues>, { snapshot }: ReadContext): void {
   if (cache.size > 2 * snapshot.ingresses.size + 100) cache.clear()
-}
-
-/**
- * Makes all paths of a denial return 503. They use the default backend, so the denial affects no backend that other
- * Ingresses use. `hostProtection` names the feature with which the rejected Ingress protected its whole host, if any.
- * That feature is set to reject every request.
- */
-function applyDenial(parsed: ParsedIngress, hostProtection: HostProtection | undefined): ParsedIngress {
-  const denialReason = 'the Ingress is rejected'
-  const blockingFeatures = {
-    'client-certificates': { [clientCertificates.name]: { kind: 'denied', reason: denialReason } },
-    'server-snippet': { [snippets.name]: { ...featureOf(parsed.features, snippets), server: 'return 503;' } },
-  }
-  const features =
-    hostProtection === undefined ? parsed.features : { ...parsed.features, ...blockingFeatures[hostProtection] }
-  const paths = parsed.paths.map(({ host, location }) => ({
-    host,
-    location: { ...location, backend: defaultBackendName, denialReason, features },
-  }))
-  return { ...parsed, denialReason, features, paths, problems: [] }
 }
 
 /** Joins the annotations that have `prefix` into a cache key. The lengths make the key unambiguous. */

@@ -208,8 +208,8 @@ export class IngressAnnotationParser {
    * `annotationBytes`, are copied for each host and path.
    */
   checkSize(annotationBytes: number): void {
-    // Skip a "denial": a stand-in Ingress that the controller creates to answer 503 on the paths of a rejected one. It
-    // has no settings to copy, so its size is bounded by the API server's limit on objects.
+    // Skip a "denial": a stand-in Ingress that the controller creates to answer 503 on the paths of a rejected one. Its
+    // size is bounded by the API server's limit on objects, and by that of a version that passed this check.
     if (denialMarkerOf(this.#ingress ?? {}) !== undefined) return
     const message =
       this.#captureNames.size > resourceLimits.maxCaptureNames
@@ -303,7 +303,7 @@ export class IngressAnnotationParser {
   #describeRejection(): string {
     if (hostProtectionOf(this.#ingress ?? {}, this.context) === undefined)
       return 'the Ingress is rejected; other Ingresses are not affected'
-    return 'the Ingress is rejected; it protects its whole hosts, so they are closed unless it has a last good version'
+    return 'the Ingress is rejected; it protects its whole hosts, so a controller without its last good version closes them'
   }
 
   /** Adds a problem. `effect` classifies its consequence for tools, and `fallback` describes that in words. */

@@ -57,8 +57,9 @@ function ingressesByHost(nonCanaries: readonly ParsedIngress[]): ReadonlyMap<str
   for (const parsed of nonCanaries) {
     for (const host of parsed.hosts) {
       const hostIngresses = byHost.get(host)
-      if (hostIngresses === undefined) byHost.set(host, [parsed])
-      else if (hostIngresses.at(-1) !== parsed) hostIngresses.push(parsed)
+      const onHost = parsed.byHost?.get(host) ?? parsed
+      if (hostIngresses === undefined) byHost.set(host, [onHost])
+      else if (hostIngresses.at(-1) !== onHost) hostIngresses.push(onHost)
     }
   }
   return byHost
@@ -109,7 +110,7 @@ function addRules(
       continue
     }
     const isAdded = addLocation(server, challengeHosts.has(host) ? asChallenge(location) : location, problems)
-    if (isAdded && asksForWwwRedirect(parsed, host)) server.redirectsFromWww = true
+    if (isAdded && asksForWwwRedirect(parsed.byHost?.get(host) ?? parsed, host)) server.redirectsFromWww = true
     backend.affinityMode ??= affinitySettings.mode
     if (affinitySettings.isOn) addAffinityPath(affinitySettings, backend, location.path, namesOf(server))
   }

@@ -1,0 +1,117 @@
+// Chooses and describes what is served for an Ingress whose current version is unusable. The first usable one wins:
+//
+// 1. `last-good`: the last version that nginx accepted, unless it lacks a protection of the current one.
+// 2. `denial`: a substitute whose paths answer 503 instead of falling through to another Ingress. Only an Ingress with
+//    access rules has one.
+// 3. `prefix-denial`: a denial without regexes, in case nginx cannot compile one.
+//
+// Both denials are tried with the host settings of the last good version, and then without.
+
+import { deepEqual, type Ingress, type Problem } from '@kubewire/kube-model'
+import { mayKeepLastValidVersion } from '../../generate/translate-cluster.ts'
+import { annotationTextsOf } from '../../read/protections/declared.ts'
+import { buildDenialIfProtected, denialMarkerOf } from '../../read/translate/denial.ts'
+import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
+import { buildUpdateDenial, hostAnnotationPattern } from '../../read/translate/update-denial.ts'
+import { addsAccessCheck } from '../access/host-changes.ts'
+import type { IngressVersion, Quarantine, QuarantinedIngress } from '../quarantine/quarantine.ts'
+import type { PipelineSettings } from './stage-parts.ts'
+
+export interface Fallback {
+  readonly version: IngressVersion
+  readonly parsed: ParsedIngress
+  /** The last good version, which is served or which a denial holds back. */
+  readonly lastGood: Ingress | undefined
+}
+
+interface FallbackSources {
+  readonly quarantine: Quarantine
+  readonly settings: PipelineSettings
+}
+
+/** Returns the last good version if it may still be served, whatever protections the current version adds. */
+export function parseLastGood(
+  inCluster: Ingress,
+  { quarantine, settings }: FallbackSources,
+): ParsedIngress | undefined {
+  const lastGood = quarantine.lastGoodIngress(inCluster, settings.context)
+  if (lastGood === undefined || !settings.isSelected(lastGood, /* problems */ [])) return undefined
+  const parsed = settings.ingressReader(lastGood, /* skipsRiskChecks */ true)
+  return parsed.isRejected ? undefined : parsed
+}
+
+/** Returns `undefined` if nothing is served. `rejectedVersions` are those that nginx has rejected. */
+export function chooseFallback(
+  inCluster: Ingress,
+  rejectedVersions: QuarantinedIngress['rejectedVersions'],
+  sources: FallbackSources,
+): Fallback | undefined {
+  const { context, ingressReader, isSelected } = sources.settings
+  const previous = parseLastGood(inCluster, sources)
+  if (previous !== undefined && !rejectedVersions.some(({ version }) => version === 'last-good')) {
+    const problems: Problem[] = []
+    // A spec that failed inspection must not be parsed, so its annotations are read with the last good spec.
+    const current = isSelected(inCluster, problems) ? inCluster : { ...inCluster, spec: previous.ingress.spec ?? {} }
+    // `mayKeepLastValidVersion` is false only for a catch-all Ingress that `--disable-catch-all` forbids.
+    if (problems.every(mayKeepLastValidVersion) && !addsAccessCheck(previous, ingressReader(current), context))
+      return { version: 'last-good', parsed: previous, lastGood: previous.ingress }
+  }
+  return chooseDenial(inCluster, rejectedVersions, sources)
+}
+
+function chooseDenial(
+  inCluster: Ingress,
+  rejectedVersions: QuarantinedIngress['rejectedVersions'],
+  { quarantine, settings }: FallbackSources,
+): Fallback | undefined {
+  const { context, ingressReader, isSelected } = settings
+  const ofHosts = quarantine.lastGoodIngress(inCluster, context, (name) => hostAnnotationPattern.test(name))
+  const hasHostSettings = ofHosts !== undefined && isSelected(ofHosts, /* problems */ [])
+  for (const kept of hasHostSettings ? [ofHosts, undefined] : [undefined]) {
+    for (const version of ['denial', 'prefix-denial'] as const) {
+      const mode = version === 'denial' ? 'whole' : 'prefixes'
+      const denial = kept
+        ? buildUpdateDenial(inCluster, kept, settings, mode)
+        : buildDenialIfProtected(inCluster, context, mode)
+      if (denial === undefined) return undefined
+      if (rejectedVersions.some((one) => one.version === version && rulesOut(one.parsed.ingress, denial))) continue
+      const parsed = ingressReader(denial)
+      if (!parsed.isRejected) return { version, parsed, lastGood: quarantine.storedLastGood(inCluster) }
+    }
+  }
+  return undefined
+}
+
+/** After nginx has rejected a denial, another of the same version is tried only if it omits last good host settings. */
+function rulesOut(rejected: Ingress, next: Ingress): boolean {
+  if (denialMarkerOf(rejected)?.versions === undefined || denialMarkerOf(next)?.versions !== undefined) return true
+  const settingsOf = ({ metadata, spec }: Ingress): unknown => [metadata?.annotations, spec?.tls]
+  return deepEqual(settingsOf(rejected), settingsOf(next))
+}
+
+/** Says what clients get from `served`, the last good version or a denial, and whether a new Pod would close more. */
+export function describeFallback(inCluster: Ingress, served: Ingress, context: ReadContext): string {
+  const marker = denialMarkerOf(served)
+  const inNewPod = buildDenialIfProtected(inCluster, context)
+  const newPod = 'a new controller Pod has no last good version, so'
+  if (marker === undefined) {
+    const there = inNewPod === undefined ? 'it would not be served there' : `there ${describeClosed(inNewPod)}`
+    return `its last good version is served; ${newPod} ${there}`
+  }
+  const closed = `${describeClosed(served)}, because it has access rules`
+  if (marker.versions === undefined || marker.hostProtection !== undefined || inNewPod === undefined) return closed
+  if (denialMarkerOf(inNewPod)?.hostProtection !== undefined)
+    return `${closed}; ${newPod} there ${describeClosed(inNewPod)}`
+  const hasHostSettings = [...annotationTextsOf(served, context.options).keys()].some((name) => name !== 'use-regex')
+  return hasHostSettings ? `${closed}; ${newPod} it would also drop the aliases and other host settings` : closed
+}
+
+function describeClosed(denial: Ingress): string {
+  const { hostProtection, versions } = denialMarkerOf(denial) ?? {}
+  if (hostProtection === undefined) return 'its paths answer 503'
+  const hosts = [...(versions?.currentHosts ?? new Set(denial.spec?.rules?.map(({ host }) => host || '_')))]
+  const names = hosts.slice(0, 3).map((host) => (host === '_' ? 'the default server' : host))
+  const list = hosts.length > 3 ? `${names.join(', ')} and ${hosts.length - 3} more` : names.join(', ')
+  const status = hostProtection === 'server-snippet' ? 503 : 403
+  return `its hosts (${list}) answer ${status}, also on the paths of other Ingresses`
+}

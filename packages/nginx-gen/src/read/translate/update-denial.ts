@@ -1,0 +1,115 @@
+// Builds the denial of an update that has a last good version. It closes only the paths of the Ingress. The hosts keep
+// that version's settings, because other Ingresses on them depend on those.
+
+import type { Ingress } from '@kubewire/kube-model'
+import { byteLength } from '../../language/syntax/byte-length.ts'
+import { splitList } from '../../language/values/values.ts'
+import { aliasPatterns } from '../claims/name-pattern.ts'
+import { annotationTextsOf, type HostProtection, listDeclaredProtections } from '../protections/declared.ts'
+import {
+  buildDenialIfProtected,
+  type DenialMarker,
+  type DenialMode,
+  denialMarker,
+  deniedRules,
+  isCanary,
+  usesRegexPaths,
+} from './denial.ts'
+import type { ReadContext } from './drafts.ts'
+import { whyIngressTooLarge } from './expanded-size.ts'
+import type { TranslationBase } from './model-parts.ts'
+import { hostOf } from './rule-parts.ts'
+
+/** Matches the names of the annotations that affect a whole host. */
+export const hostAnnotationPattern: RegExp =
+  /^(?:server-|auth-tls-|proxy-ssl-|ssl-(?:ciphers|prefer-server-ciphers|passthrough)$|from-to-www-redirect$|app-root$)/
+
+type Rules = NonNullable<NonNullable<Ingress['spec']>['rules']>
+
+/** Returns `undefined` if `current` is a canary or has no access rules. */
+export function buildUpdateDenial(
+  current: Ingress,
+  lastGood: Ingress,
+  base: TranslationBase,
+  mode: DenialMode,
+): Ingress | undefined {
+  const { context } = base
+  const denial = buildDenialIfProtected(current, context, mode)
+  if (denial === undefined) return undefined
+  // A canary gives its hosts no settings.
+  const previous = isCanary(lastGood, context) ? {} : lastGood
+  const currentRules = denial.spec?.rules ?? []
+  const usesRegex = usesRegexPaths(current, context)
+  const previousRules = deniedRules(previous, context, 'whole', usesRegex)
+  // A plain path would match more requests as a regex. With `prefixes`, nginx may have rejected an old path.
+  const closesOldPaths = mode === 'whole' && usesRegex === usesRegexPaths(previous, context)
+  const rules = [...currentRules, ...withoutPathsOf(closesOldPaths ? currentRules : previousRules, previousRules)]
+
+  const texts = new Map(annotationTextsOf(previous, context.options))
+  const currentAliases = validAliasesOf(current, base, mode)
+  const aliases = new Set([...splitList(texts.get('server-alias') ?? ''), ...currentAliases])
+  texts.set('server-alias', [...aliases].join())
+  const hostAnnotations = [...texts]
+    .filter(([name, text]) => hostAnnotationPattern.test(name) && text !== '')
+    .map(([name, text]) => [`${context.options.annotationsPrefix}/${name}`, text])
+  const marker: DenialMarker = {
+    hostProtection: addedHostProtection(current, previous, context),
+    versions: {
+      lastGoodHosts: new Set(previousRules.map(hostOf)),
+      currentHosts: new Set(currentRules.map(hostOf)),
+      currentAliases: new Set(currentAliases.flatMap(aliasPatterns).map(({ name }) => name)),
+      currentTls: denial.spec?.tls ?? [],
+    },
+  }
+  const { defaultBackend, tls = [] } = previous.spec ?? {}
+  // Without rules, the default backend is what holds the default server's `/` against other Ingresses.
+  const catchAll = rules.length === 0 && defaultBackend !== undefined && { defaultBackend }
+  const annotations = { ...denial.metadata?.annotations, ...Object.fromEntries(hostAnnotations) }
+  const result = {
+    ...denial,
+    metadata: { ...denial.metadata, annotations },
+    spec: { ...denial.spec, rules, tls, ...catchAll },
+    [denialMarker]: marker,
+  }
+  return result
+}
+
+/** Returns the host-wide protection of `current` if it checks every request, and `previous` lacks that check. */
+function addedHostProtection(current: Ingress, previous: Ingress, context: ReadContext): HostProtection | undefined {
+  const hostChecksOf = (version: Ingress): ReadonlyMap<string, HostProtection | undefined> =>
+    new Map(
+      listDeclaredProtections(version, context)
+        .filter(({ checksEveryRequest }) => checksEveryRequest)
+        .map(({ kind, directive = kind, ofHost }) => [directive, ofHost]),
+    )
+  const existing = hostChecksOf(previous)
+  return [...hostChecksOf(current)].find(([check]) => !existing.has(check))?.[1]
+}
+
+/** Returns `rules` without the paths that `others` have. Each host stays, since it keeps its settings. */
+function withoutPathsOf(others: Rules, rules: Rules): Rules {
+  const keysOf = (rule: Rules[number]): readonly string[] =>
+    (rule.http?.paths ?? []).map(({ path, pathType }) => `${hostOf(rule)} ${pathType === 'Exact'} ${path || '/'}`)
+  const taken = new Set(others.flatMap(keysOf))
+  return rules.map((rule) => {
+    const isFree = keysOf(rule).map((key) => !taken.has(key))
+    return { ...rule, http: { paths: (rule.http?.paths ?? []).filter((_, at) => isFree[at]) } }
+  })
+}
+
+/** Matches the names and wildcards that nginx's `server_name` accepts. */
+const plainAlias = /^(?:(?:\*?\.)?[\w-]+(?:\.[\w-]+)*|(?:[\w-]+\.)+\*)$/
+
+/** Returns the aliases that an accepted Ingress could have. With `prefixes`, nginx may have rejected a regex. */
+function validAliasesOf(
+  ingress: Ingress,
+  { context: { options }, ingressReader }: TranslationBase,
+  mode: DenialMode,
+): readonly string[] {
+  const text = annotationTextsOf(ingress, options).get('server-alias') ?? ''
+  if (whyIngressTooLarge(ingress, byteLength(text)) !== undefined) return []
+  const key = `${options.annotationsPrefix}/server-alias`
+  return splitList(text)
+    .filter((alias) => (alias.startsWith('~') ? mode === 'whole' : plainAlias.test(alias)))
+    .filter((alias) => !ingressReader({ metadata: { annotations: { [key]: alias } } }).isRejected)
+}

@@ -1,0 +1,140 @@
+// Single cases of a rejected update: those that rejected-updates.test.ts does not generate, and the messages.
+
+import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import { describe, expect, it } from 'vitest'
+import { startController } from './lab/in-memory-controller.ts'
+import { configMap, ingress } from './lab/objects.ts'
+import { teamObjects, testConfig } from './lab/rejected-updates/cases.ts'
+import { snippetsAllowed } from './sites.ts'
+
+const fixed = await teamObjects()
+const host = 'a.example.org'
+const typo = { 'limit-rps': '10/s' }
+const allowlist = { 'allowlist-source-range': '10.0.0.0/8' }
+const clientCa = { 'auth-tls-secret': 'shop/tls' }
+const admin = (annotations, more) => ingress('shop', 'admin', annotations, { host, paths: ['/admin'], ...more })
+const neighbour = ingress('news', 'site', {}, { host })
+
+/** Serves the first version, and then applies the others. */
+async function afterUpdates([first, ...updates], { settings = snippetsAllowed, others = [neighbour] } = {}) {
+  const objects = (version) => [...fixed, configMap('shop', 'settings', settings), ...others, version]
+  const controller = await startController(objects(first), { testConfig })
+  for (const update of updates) await controller.replace(objects(update))
+  const { pipeline, reports } = controller
+  const statusOf = (path, name = host) =>
+    simulateIngressesOnly(pipeline.model(), { host: name, path }).decision.status ?? 200
+  return { ...pipeline.outputs.ingressesToTranslate.get('shop/admin'), statusOf, reports }
+}
+
+describe('a snippet that rejects its own update', () => {
+  const metrics = 'location /admin/metrics { deny all; }'
+
+  it.each([
+    ['', 'allow 10.0.0.0/8;\ndeny all', 'denial'],
+    ['', 'etag maybe\ndeny all;', 'denial'],
+    ['', 'etag maybe deny 192.0.2.1;', 'denial'],
+    ['', 'add_header X-A "b;\nauth_basic staff', 'denial'],
+    ['', 'auth_request /check', 'denial'],
+    ['', 'if ($arg_a) return 401', 'denial'],
+    ['', 'include /etc/office.conf;\nreturn "403";', 'denial'],
+    ['', 'location /a { expires 1h;\ndeny all;', 'denial'],
+    [metrics, `${metrics}\ndeny all`, 'denial'],
+    ['', 'add_header X-Frame-Options deny', 'last-good'],
+    ['', '# deny all;\nexpires 1h', 'last-good'],
+    ['', 'add_header X-A "deny all"', 'last-good'],
+    ['', 'auth_basic off; auth_request_set $a b; return 404', 'last-good'],
+    ['deny 192.0.2.1;', 'deny all', 'last-good'],
+    [metrics, metrics.slice(0, -1), 'last-good'],
+    [`${metrics}\ndeny all;`, `${metrics.slice(0, -1)}\ndeny all;`, 'last-good'],
+  ])('from %j to %j is served as %s', async (before, after, version) => {
+    for (const name of ['configuration-snippet', 'server-snippet'])
+      expect((await afterUpdates([before, after].map((text) => admin({ [name]: text })))).version, name).toBe(version)
+  })
+
+  it.each([
+    [{}, 200],
+    [{ 'allow-snippet-annotations': 'true' }, 200],
+    [snippetsAllowed, 503],
+  ])('with `deny all` for the server and the settings %j, gives other paths %i', async (settings, status) => {
+    const { statusOf } = await afterUpdates([admin({}), admin({ 'server-snippet': 'deny all' })], { settings })
+    expect([statusOf('/admin'), statusOf('/')]).toEqual([503, status])
+  })
+})
+
+describe('the denial of an update', () => {
+  it('closes the old and the new paths, on the old and the valid new aliases', async () => {
+    const update = admin({ ...allowlist, 'server-alias': 'new.test,~^(bad,bad*name' }, { paths: ['/staff'] })
+    const { statusOf } = await afterUpdates([admin({ 'server-alias': 'old.test' }), update])
+    for (const name of [host, 'old.test', 'new.test'])
+      expect(['/admin', '/staff', '/'].map((path) => statusOf(path, name))).toEqual([503, 503, 200])
+  })
+
+  it('gets no alias that the ConfigMap forbids', async () => {
+    const settings = { 'annotations-risk-level': 'Medium' }
+    const update = admin({ ...allowlist, 'server-alias': 'new.test' })
+    const { statusOf } = await afterUpdates([admin({}), update], { settings })
+    expect([statusOf('/admin'), statusOf('/', 'new.test')]).toEqual([503, 404])
+  })
+
+  it("does not bring the last good snippet to another team's host", async () => {
+    const others = [ingress('news', 'site', {}, { host: 'b.example.org' })]
+    const versions = [
+      admin({ 'server-snippet': 'deny all;' }),
+      admin({ ...allowlist, ...typo }, { host: 'b.example.org' }),
+    ]
+    const { statusOf } = await afterUpdates(versions, { others })
+    expect([statusOf('/admin', 'b.example.org'), statusOf('/', 'b.example.org')]).toEqual([503, 200])
+  })
+
+  it('keeps the last good version for a later update', async () => {
+    const versions = [admin({}), admin({ ...allowlist, ...typo }), admin(typo)]
+    expect((await afterUpdates(versions)).version).toBe('last-good')
+  })
+
+  it("keeps the default server from another Ingress's default backend", async () => {
+    const catchAll = (object) => ({ ...object, spec: { defaultBackend: object.spec.rules[0].http.paths[0].backend } })
+    const versions = [admin({}), admin({ ...allowlist, ...typo })].map(catchAll)
+    const { statusOf } = await afterUpdates(versions, { others: [catchAll(neighbour)] })
+    expect([statusOf('/'), statusOf('/healthz')]).toEqual([503, 200])
+  })
+})
+
+it.each([
+  [clientCa, '/', 403],
+  [{ 'server-snippet': 'deny all;' }, '/admin', 503],
+  [{ ...allowlist, 'use-regex': 'true' }, '/.*', 503],
+  [allowlist, '/healthz', 404],
+])(
+  'a rejected Ingress without a host, with %j and the path %s, leaves /healthz open',
+  async (annotations, path, rest) => {
+    const [open, rejected] = [{}, { ...annotations, ...typo }].map((one) => admin(one, { host: '', paths: [path] }))
+    for (const versions of [[open, rejected], [rejected]]) {
+      const { statusOf } = await afterUpdates(versions, { others: [] })
+      expect([statusOf('/healthz'), statusOf('/other')]).toEqual([200, rest])
+    }
+  },
+)
+
+describe('the message about a rejected update', () => {
+  const hidden = { 'server-snippet': 'location /metrics { deny all; }' }
+  const aliased = { 'server-alias': 'old.test' }
+
+  it.each([
+    [{}, {}, /^its last good version is served; a new .* not be served/],
+    [allowlist, allowlist, /^its last good version is served; a new .* its paths answer 503$/],
+    [{}, allowlist, /^its paths answer 503[^;]*$/],
+    [aliased, allowlist, /^its paths answer 503.* a new .* aliases/],
+    [hidden, { ...hidden, ...allowlist }, /^its paths answer 503.* a new .* its hosts \(a.example.org\) answer 503/],
+    [{}, clientCa, /^its hosts \(a.example.org\) answer 403[^;]*$/],
+  ])('from %j to %j says what is closed', async (before, after, message) => {
+    expect((await afterUpdates([admin(before), admin({ ...after, ...typo })])).outcome).toMatch(message)
+    const quarantined = admin({ ...after, 'configuration-snippet': 'etag maybe;' })
+    const { reports } = await afterUpdates([admin(before), quarantined])
+    expect(reports.find(({ kind }) => kind === 'quarantined').entry.outcome).toMatch(message)
+  })
+
+  it('is repeated when a later update with the same error closes more', async () => {
+    const { reports } = await afterUpdates([admin({}), admin(typo), admin({ ...typo, ...allowlist })])
+    expect(reports.filter(({ problems = [] }) => problems.some(({ effect }) => effect === 'rejects'))).toHaveLength(2)
+  })
+})
