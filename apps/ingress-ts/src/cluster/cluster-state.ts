@@ -21,6 +21,7 @@ import {
 } from '@kubewire/informer/resources'
 import {
   type ClusterSnapshot,
+  type ConfigMap,
   deepEqual,
   type EndpointSlice,
   emptySnapshot,
@@ -37,6 +38,7 @@ import { isSameIngress } from '@kubewire/nginx-gen/quarantine'
 import { EMPTY, map, merge, mergeMap, type Observable, Subject } from 'rxjs'
 import type { GatewayObjects } from './gateway-objects.ts'
 import { mayListIngressClassesAtStartup, waitForIngressClassAccess } from './ingress-class-access.ts'
+import { withLastMainConfigMap } from './main-config-map.ts'
 import { createReferencedSecrets } from './referenced-secrets.ts'
 
 /** The scope of the watches, and their callbacks. */
@@ -49,6 +51,9 @@ export interface ClusterStateOptions {
   readonly resyncPeriodMs: number
   /** The Gateway API objects, which are watched separately and merged into the snapshot and the changes. */
   readonly gatewayObjects?: GatewayObjects | undefined
+  /** The `namespace/name` of the main ConfigMap, whose last version stays in the snapshot after its deletion. */
+  readonly mainConfigMap: string
+  readonly onMainConfigMapDeleted: (configMap: ConfigMap) => void
   readonly onError: (error: WatchError) => void
   /** Called when RBAC starts to allow listing IngressClasses, after forbidding it at startup. */
   readonly onIngressClassesAllowed: () => void
@@ -105,6 +110,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       ? { namespaces: factory.informer(Namespaces, { labelSelector: 'OWNER!=TILLER' }) }
       : {}),
   }
+  const configMaps = withLastMainConfigMap(informers.configmaps, options.mainConfigMap, options.onMainConfigMapDeleted)
   const secrets = createReferencedSecrets({ cluster, namespace, onError: options.onError })
   // Start first, so that the initial lists load during the IngressClass permission check.
   factory.start()
@@ -135,7 +141,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       services: informers.services.store,
       endpointSlices: informers.endpointslices.store,
       secrets: secrets.collection,
-      configMaps: informers.configmaps.store,
+      configMaps,
       ingressClasses: ingressClassInformer?.store ?? emptySnapshot.ingressClasses,
       namespaces: informers.namespaces?.store ?? emptySnapshot.namespaces,
       ...gatewayObjects?.collections(),

@@ -27,7 +27,7 @@ export interface WatchedInputs {
  * is created later.
  */
 export async function startWatching(
-  { flags, cluster, log, shutdown }: DaemonContext,
+  { flags, cluster, events, log, shutdown }: DaemonContext,
   syncEvents: SyncEventChannels,
 ): Promise<WatchedInputs> {
   const namespace = flags['watch-namespace'] || undefined
@@ -39,6 +39,14 @@ export async function startWatching(
     gatewayObjects: flags['enable-gateway-api'] ? watchGatewayObjects(cluster, namespace, log) : undefined,
     watchesNamespaces: flags['watch-namespace-selector'] !== '',
     resyncPeriodMs: flags['sync-period'],
+    mainConfigMap: flags.configmap,
+    onMainConfigMapDeleted: (configMap) => {
+      const message =
+        'the ConfigMap of --configmap was deleted; this Pod keeps its last settings, but a new Pod would start with the defaults'
+      log.warn(message, { object: `ConfigMap ${flags.configmap}` })
+      const object = { ...configMap, apiVersion: 'v1', kind: 'ConfigMap' }
+      events.record({ object, type: 'Warning', reason: 'ConfigMapDeleted', message })
+    },
     onError: (error) =>
       log[isExpiredWatch(error) ? 'debug' : 'warn']('API request failed, retrying', { error: error.message }),
   })
