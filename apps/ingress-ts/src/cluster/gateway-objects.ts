@@ -1,24 +1,25 @@
 // Watches the Gateway API objects, if `--enable-gateway-api` is set. The CRDs may be missing, of an older version, or
-// installed later, so API discovery repeats until all kinds are found. Ingresses are served in any case.
+// installed or upgraded later, so API discovery repeats while a kind is missing, and after a 404. Ingresses are served
+// in any case.
 //
-// A kind is "published", that is, added to `collections` and `changes$`, only after its cache has synced. The "main
-// kinds" share one informer factory, and are published together. TCPRoute, UDPRoute and TLSRoute (the "stream kinds")
-// each get their own factory, because an older RBAC role may forbid reading them, and that must not block the others.
+// An informer is "published", that is, added to `collections` and `changes$`, only after its cache has synced. Until
+// then, the informer of the kind's previous version stays published. The "main kinds" are first published together.
+// TCPRoute, UDPRoute and TLSRoute (the "stream kinds") are published one by one, because an older RBAC role may forbid
+// reading them, and that must not block the others.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { isExpiredWatch } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
-  createInformerFactory,
+  createInformer,
   discoverGatewayKinds,
   type Informer,
   type InformerEvent,
-  type Store,
   transformed,
   WatchError,
 } from '@kubewire/informer'
 import { gatewayResource, Namespaces } from '@kubewire/informer/resources'
-import { deepEqual, type KubeObject, keyOf, type Namespace } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject, keyOf } from '@kubewire/kube-model'
 import {
   type GatewayKind,
   type GatewayRoute,
@@ -51,15 +52,13 @@ export interface GatewayObjects {
   close(): Promise<void>
 }
 
-type KindAndVersion = readonly [kind: GatewayKind, version: string]
-
-type InformerFactory = ReturnType<typeof createInformerFactory>
-
 /**
- * The informer of one kind. The objects of every kind are typed as routes, because only common fields are read here.
+ * The informer of one version of a kind. The objects of every kind are typed as routes, because only common fields are
+ * read here.
  */
 interface KindInformer {
   readonly kind: GatewayKind
+  readonly version: string
   readonly informer: Informer<GatewayRoute>
 }
 
@@ -67,18 +66,20 @@ const discoveryIntervalMs = 5000
 
 /** Starts API discovery, and an informer for each Gateway API kind that it finds. */
 export function watchGatewayObjects(cluster: Cluster, namespace: string | undefined, log: Log): GatewayObjects {
-  const mainFactory = createInformerFactory(cluster)
-  const factories = [mainFactory]
-  const publishedStores = new Map<GatewayKind, Store<GatewayRoute>>()
+  /** The newest informer of each kind. */
+  const watched = new Map<GatewayKind, KindInformer>()
+  const published = new Map<GatewayKind, Informer<GatewayRoute>>()
+  /** The kinds whose informer has got a 404 since the last discovery that found them. */
+  const notFound = new Set<GatewayKind>()
   const changes = new Subject<GatewayChange>()
   const closing = new AbortController()
-  let namespaces: Informer<Namespace> | undefined
+  const { signal } = closing
   let unblockStartup = (): void => {}
   const startupUnblocked = new Promise<void>((resolve) => {
     unblockStartup = resolve
   })
   const logError = (error: Error): void => {
-    if (!closing.signal.aborted && !isExpiredWatch(error))
+    if (!signal.aborted && !isExpiredWatch(error))
       log.warn('failed to read Gateway API objects, retrying', { error: error.message })
   }
   const onError = (error: Error): void => {
@@ -86,108 +87,93 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     // Do not hold up the controller's startup for kinds that are forbidden or missing.
     if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) unblockStartup()
   }
-  mainFactory.errors$.subscribe(onError)
-  const publish = (informers: readonly KindInformer[]): void => {
-    for (const { kind, informer } of informers) {
-      publishedStores.set(kind, informer.store)
+  const namespaces = createInformer(cluster.source(Namespaces), { onError })
+  let isNamespacesPublished = false
+
+  const publishSynced = (): void => {
+    const waiting = [...watched.values()].filter(({ kind, informer }) => published.get(kind) !== informer)
+    const isNewMainKind = ({ kind }: KindInformer): boolean => !isStreamRouteKind(kind) && !published.has(kind)
+    // Wait for all main kinds: a route must not be served before the BackendTLSPolicy of its backend is known.
+    const haveMainKindsSynced =
+      namespaces.hasSynced && waiting.filter(isNewMainKind).every(({ informer }) => informer.hasSynced)
+    const ready = waiting.filter((one) => one.informer.hasSynced && (haveMainKindsSynced || !isNewMainKind(one)))
+    if (ready.length === 0) return
+    if (!isNamespacesPublished && ready.some(isNewMainKind)) {
+      namespaces.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
+      isNamespacesPublished = true
+    }
+    for (const { kind, informer } of ready) {
+      published.set(kind, informer)
       informer.changes$.subscribe((event) => changes.next(changeOf(kind, event)))
     }
-    log.info('watching Gateway API', { kinds: [...publishedStores.keys()].join() })
-    // The special change `kinds` tells the consumer of `changes$` that the set of watched kinds has changed.
+    log.info('watching Gateway API', { kinds: [...published.keys()].join() })
+    // The special change `kinds` tells the consumer of `changes$` that the watched kinds or versions have changed.
     changes.next({ kind: 'kinds', key: '' })
   }
-  const watchMainKinds = async (kinds: readonly KindAndVersion[]): Promise<void> => {
-    if (kinds.length === 0) return
-    const informers = kinds.map((kindAndVersion) => createKindInformer(mainFactory, kindAndVersion, namespace))
-    const namespaceInformer = mainFactory.informer(Namespaces)
-    // Wait for all kinds: a route must not be served before the BackendTLSPolicy of its backend is known.
-    await mainFactory.start().synced()
-    // The factory returns the same Namespace informer each time, so subscribe only once.
-    if (namespaces === undefined) {
-      namespaceInformer.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
-      namespaces = namespaceInformer
+  // Resolves once the informer has synced or is closed, and for a stream kind also once a request has failed.
+  const watchKind = (kind: GatewayKind, version: string): Promise<unknown> => {
+    // The store of a closed informer stays readable, so its last objects are served until the new one has synced.
+    void watched.get(kind)?.informer.close()
+    const informer = createKindInformer(cluster, kind, version, namespace)
+    watched.set(kind, { kind, version, informer })
+    const isStreamKind = isStreamRouteKind(kind)
+    informer.errors$.subscribe(isStreamKind ? logError : onError)
+    informer.errors$.subscribe(({ status }) => status?.code === 404 && notFound.add(kind))
+    const needed = isStreamKind ? [informer] : [informer, namespaces]
+    const synced = Promise.all(needed.map((one) => one.start().synced())).then(publishSynced)
+    return Promise.race(isStreamKind ? [synced, firstValueFrom(informer.errors$)] : [synced]).catch(() => {})
+  }
+  // The result of `watchKind` for each kind.
+  const starts = new Map<GatewayKind, Promise<unknown>>()
+  const discover = async (): Promise<void> => {
+    for (const [kind, version] of await discoverGatewayKinds(cluster)) {
+      const isOutdated = notFound.delete(kind) && watched.get(kind)?.version !== version
+      if (!signal.aborted && (isOutdated || !watched.has(kind))) starts.set(kind, watchKind(kind, version))
     }
-    publish(informers)
+    void Promise.all(starts.values()).then(unblockStartup)
   }
-  // Resolves once the kind has synced or its first request has failed. It is published whenever it syncs.
-  const watchStreamKind = (kindAndVersion: KindAndVersion): Promise<unknown> => {
-    const factory = createInformerFactory(cluster)
-    factories.push(factory)
-    factory.errors$.subscribe(logError)
-    const informer = createKindInformer(factory, kindAndVersion, namespace)
-    const published = factory
-      .start()
-      .synced()
-      .then(() => publish([informer]))
-    return Promise.race([published, firstValueFrom(factory.errors$)]).catch(() => {})
+  const discoverUntilClosed = async (): Promise<void> => {
+    while (!signal.aborted) {
+      if (notFound.size > 0 || watched.size < Object.keys(gatewayKinds).length) await discover().catch(onError)
+      await systemClock.sleep(discoveryIntervalMs, signal)
+    }
   }
-  const watchKinds = (kinds: readonly KindAndVersion[]): Promise<unknown> => {
-    const streamWatches = kinds.filter(([kind]) => isStreamRouteKind(kind)).map(watchStreamKind)
-    const mainKinds = kinds.filter(([kind]) => !isStreamRouteKind(kind))
-    return Promise.all([watchMainKinds(mainKinds), ...streamWatches])
-  }
-  void discoverUntilComplete(cluster, closing.signal, { watchKinds, onRoundDone: unblockStartup, onError })
+  void discoverUntilClosed()
   void startupUnblocked.then(() => {
-    if (publishedStores.size === 0)
+    if (published.size === 0)
       log.info('the Gateway API CRDs are missing or not readable; serving only Ingresses until they are')
   })
   return {
     changes$: changes,
     // `gatewayKinds` maps a kind to the name of its collection, such as `Gateway` to `gateways`.
     collections: () => ({
-      ...Object.fromEntries([...publishedStores].map(([kind, store]) => [gatewayKinds[kind], store])),
-      ...(namespaces && { namespaces: namespaces.store }),
+      ...Object.fromEntries([...published].map(([kind, { store }]) => [gatewayKinds[kind], store])),
+      ...(isNamespacesPublished && { namespaces: namespaces.store }),
     }),
     resourceVersions: () =>
       Object.fromEntries(
-        [...publishedStores].map(([kind, store]) => [gatewayKinds[kind].toLowerCase(), store.resourceVersion ?? '']),
+        [...published].map(([kind, { store }]) => [gatewayKinds[kind].toLowerCase(), store.resourceVersion ?? '']),
       ),
     synced: () => startupUnblocked,
-    close: () => {
+    close: async () => {
       closing.abort()
-      return Promise.all(factories.map((item) => item.close())).then(() => {})
+      await Promise.all([namespaces.close(), ...[...watched.values()].map(({ informer }) => informer.close())])
     },
   }
 }
 
-interface DiscoveryHandlers {
-  /** Starts watching newly found kinds. Each kind is passed only once. */
-  watchKinds(kinds: readonly KindAndVersion[]): Promise<unknown>
-  /** Called after each successful round of discovery, once `watchKinds` has resolved for any new kinds. */
-  onRoundDone(): void
-  onError(error: Error): void
-}
-
-/** Repeats API discovery until every Gateway API kind has been found, or `signal` is aborted. */
-async function discoverUntilComplete(
-  cluster: Cluster,
-  signal: AbortSignal,
-  { watchKinds, onRoundDone, onError }: DiscoveryHandlers,
-): Promise<void> {
-  const foundKinds = new Set<GatewayKind>()
-  const watchNewKinds = async (): Promise<void> => {
-    const newKinds = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !foundKinds.has(kind))
-    if (newKinds.length === 0 || signal.aborted) return
-    for (const [kind] of newKinds) foundKinds.add(kind)
-    await watchKinds(newKinds)
-  }
-  while (!signal.aborted && foundKinds.size < Object.keys(gatewayKinds).length) {
-    await watchNewKinds().then(onRoundDone, onError)
-    await systemClock.sleep(discoveryIntervalMs, signal)
-  }
-}
-
 function createKindInformer(
-  factory: InformerFactory,
-  [kind, version]: KindAndVersion,
+  cluster: Cluster,
+  kind: GatewayKind,
+  version: string,
   namespace: string | undefined,
-): KindInformer {
+): Informer<GatewayRoute> {
   // Items of a list response lack `apiVersion` and `kind`, which a status update needs.
   const resource = transformed(
     gatewayResource(kind, version),
     (item): GatewayRoute => ({ ...item, apiVersion: `${gatewayGroup}/${version}`, kind }),
   )
-  return { kind, informer: factory.informer(resource, namespace === undefined ? {} : { namespace }) }
+  return createInformer(cluster.source(resource, namespace === undefined ? {} : { namespace }))
 }
 
 function changeOf(kind: GatewayKind, event: InformerEvent<GatewayRoute>): GatewayChange {
