@@ -263,7 +263,9 @@ class SecretReader {
     const isUnread = this.unreadKeys.has(objectKey(entry.namespace, entry.name))
     // Hosts wait for an unread Secret, so give up on one that the metadata watch does not list. If that watch is
     // forbidden, give up after repeated failures such as 403. The Secret then counts as missing until a retry succeeds.
-    if (isUnread && countsAsMissing(failedRead)) this.#storeResult(entry, undefined)
+    // A cached Secret that the watch no longer lists has been deleted, so its passwords and keys must stop working.
+    const isDeleted = failedRead.metadataWatchState === 'absent'
+    if (isDeleted || (isUnread && countsAsMissing(failedRead))) this.#storeResult(entry, undefined)
     this.#retry(entry, earlierFailures)
   }
 

@@ -31,18 +31,23 @@ async function isResolved(promise, ms) {
 function createCluster(denied = {}) {
   const [sources, scopes, kinds] = [{}, {}, []]
   const of = (plural) => (sources[plural] ??= scriptedSource())
-  const source = ({ plural }, scope) => {
+  /** The versions of Gateway API that are served. */
+  const versions = ['v1']
+  const source = ({ plural, group, version }, scope) => {
     const name = scope?.metadataOnly ? 'metadata' : plural
+    const status = () => (group?.startsWith('gateway') && !versions.includes(version) ? 404 : denied[name])
     scopes[name] = scope
     const call =
       (verb) =>
       (...args) =>
-        denied[name] ? refuse(denied[name]) : of(plural)[verb](...args)
+        status() ? refuse(status()) : of(plural)[verb](...args)
     return { list: call('list'), watch: call('watch') }
   }
   const request = vi.fn(async ({ path }) => {
-    if (path.includes('gateway'))
-      return denied.discovery ? refuse(denied.discovery) : { resources: kinds.map((kind) => ({ kind })) }
+    if (path.includes('gateway')) {
+      const status = denied.discovery || (versions.includes(path.split('/').at(-1)) ? 0 : 404)
+      return status ? refuse(status) : { resources: kinds.map((kind) => ({ kind })) }
+    }
     if (path.endsWith('ingressclasses')) return denied.ingressclasses && refuse(denied.ingressclasses)
     const [namespace, , name] = path.split('/').slice(4)
     const status = denied[name ? 'get' : 'list']
@@ -51,7 +56,7 @@ function createCluster(denied = {}) {
     return name ? (objects.get(`${namespace}/${name}`) ?? refuse(404)) : { items: [...objects.values()] }
   })
   const openWatches = () => Object.values(sources).reduce((sum, one) => sum + one.openWatches, 0)
-  return { source, request, of, denied, scopes, kinds, openWatches }
+  return { source, request, of, denied, scopes, kinds, versions, openWatches }
 }
 
 function recorded(changes$) {
@@ -98,6 +103,17 @@ describe('the Secret cache', () => {
   ])('treats the Secret %j in the namespace %j as missing, without a request', async (name, namespace) => {
     const { secrets } = await start({ metadata: 403 })
     expect([secrets.collection.get(name, namespace), await secrets.waitForNewSecrets()]).toEqual([undefined, false])
+  })
+
+  it.each([
+    ['modify', 'first'],
+    ['delete', undefined],
+  ])('after a %s that cannot be read, a cached Secret is %s', async (verb, expected) => {
+    const { cluster, read, stored } = await start()
+    await read()
+    Object.assign(cluster.denied, { get: 403, list: 403 })
+    stored[verb](secret('renewed'))
+    expect(await read()).toBe(expected)
   })
 
   it('reads Secrets only by name, and only in the watched namespace', async () => {
@@ -217,21 +233,25 @@ describe('the Secret cache', () => {
 })
 
 describe('the cluster state', () => {
-  async function start(denied) {
+  async function start(denied, version = 'v1') {
     const [cluster, onIngressClassesAllowed, onError] = [createCluster(denied), vi.fn(), vi.fn()]
+    const onMainConfigMapDeleted = vi.fn()
+    cluster.versions[0] = version
     cluster.kinds.push('Gateway', 'HTTPRoute', 'BackendTLSPolicy', 'TCPRoute')
     const gatewayObjects = watchGatewayObjects(cluster, 'shop', { info() {}, warn() {} })
     const starting = createClusterState({
       cluster,
       gatewayObjects,
       namespace: 'shop',
+      mainConfigMap: 'shop/main',
+      onMainConfigMapDeleted,
       onError,
       onIngressClassesAllowed,
     })
     await after(1100)
     const state = await starting
     onTestFinished(state.close)
-    return { cluster, state, onIngressClassesAllowed }
+    return { cluster, state, onIngressClassesAllowed, onMainConfigMapDeleted }
   }
 
   it.each(['ingresses', 'ingressclasses', 'metadata', 'discovery', 'backendtlspolicies'])(
@@ -272,6 +292,51 @@ describe('the cluster state', () => {
       0,
       [{ kind: 'kinds', key: '' }],
     ])
+  })
+
+  it('keeps a deleted main ConfigMap until it is created again, but no other ConfigMap', async () => {
+    const { cluster, state, onMainConfigMapDeleted } = await start()
+    const configMap = (name, data) => ({ metadata: { namespace: 'shop', name }, data })
+    const afterChange = async (verb, data) => {
+      for (const name of ['main', 'tcp']) cluster.of('configmaps')[verb](configMap(name, data))
+      await after()
+      const { configMaps } = state.snapshot()
+      expect([...configMaps]).toHaveLength(configMaps.size)
+      return [configMaps.size, ...['main', 'tcp'].map((name) => configMaps.get(name, 'shop')?.data)]
+    }
+    expect(await afterChange('add', 'old')).toEqual([2, 'old', 'old'])
+    expect(await afterChange('delete', 'old')).toEqual([1, 'old', undefined])
+    expect(await afterChange('add', undefined)).toEqual([2, undefined, undefined])
+    expect(onMainConfigMapDeleted).toHaveBeenCalledOnce()
+  })
+
+  it('keeps the objects of a version that is no longer served, until those of the new version are known', async () => {
+    const { cluster, state } = await start({}, 'v1beta1')
+    const routes = () => [...state.snapshot().httpRoutes].map(({ metadata }) => metadata.name)
+    cluster.of('httproutes').add(httpRoute('shop/a', []))
+    await after()
+    cluster.versions[0] = 'v1'
+    cluster.denied.httproutes = 500
+    await after(3_600_000)
+    cluster.of('httproutes').delete(httpRoute('shop/a', []))
+    cluster.of('httproutes').add(httpRoute('shop/b', []))
+    await after()
+    expect(routes()).toEqual(['a'])
+    const changes = recorded(state.changes$)
+    cluster.denied.httproutes = 0
+    await after(70_000)
+    expect([routes(), changes]).toEqual([['b'], [{ kind: 'kinds', key: '' }]])
+    await state.close()
+    await after()
+    expect([cluster.openWatches(), vi.getTimerCount()]).toEqual([0, 0])
+  })
+
+  it('follows an upgrade of the CRDs that comes before their first list', async () => {
+    const { cluster, state } = await start({ httproutes: 500 }, 'v1beta1')
+    cluster.versions[0] = 'v1'
+    cluster.denied.httproutes = 0
+    await after(70_000)
+    expect(state.snapshot().httpRoutes?.size).toBe(0)
   })
 
   it.each(['services', 'configMaps', 'ingressClasses', 'namespaces', 'secrets'])(
