@@ -5,8 +5,7 @@ import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { ReplaySubject, Subject } from 'rxjs'
 
 /**
- * `nginxFailures$` and `ingressClassesReadable$` can emit before the controller subscribes, so they replay their latest
- * value.
+ * All but `dnsAndPortChanges$` can emit before the controller subscribes, so they replay their latest value.
  */
 export interface SyncEventChannels {
   /** Emits when the addresses of a DNS name change, or a TCP or UDP port becomes free or busy. */
@@ -15,6 +14,8 @@ export interface SyncEventChannels {
   readonly nginxFailures$: Subject<'exited' | 'data-lost'>
   /** Emits when RBAC starts to allow listing IngressClasses. */
   readonly ingressClassesReadable$: Subject<void>
+  /** Emits the zone of the Pod's Node, if that could not be read at startup. */
+  readonly lateZone$: Subject<string | undefined>
 }
 
 export function createSyncEventChannels(): SyncEventChannels {
@@ -22,5 +23,6 @@ export function createSyncEventChannels(): SyncEventChannels {
     dnsAndPortChanges$: new Subject(),
     nginxFailures$: new ReplaySubject(1),
     ingressClassesReadable$: new ReplaySubject(1),
+    lateZone$: new ReplaySubject(1),
   }
 }

@@ -85,7 +85,8 @@ async function runController(
   const watched = await startWatching(context, syncEvents)
 
   // Generate
-  const pipeline = await startPipeline(context, watched, { files, nginxVersion, fallbackCertificate })
+  const onLateZone = (zone: string | undefined): void => syncEvents.lateZone$.next(zone)
+  const pipeline = await startPipeline(context, watched, { files, nginxVersion, fallbackCertificate, onLateZone })
 
   // Apply
   const nginxRuntime = createNginxRuntime(context, {
@@ -237,6 +238,11 @@ async function startSyncAndWebhook(
   syncEvents.ingressClassesReadable$.subscribe(() => {
     log.info('IngressClasses are readable now, honouring spec.ingressClassName')
     pipeline.configure({ hasIngressClasses: true })
+    controller.synchronizer.dispatch({ kind: 'changed' })
+  })
+  syncEvents.lateZone$.subscribe((zone) => {
+    log.info('the zone of the Node is readable now', { zone })
+    pipeline.configure({ zone })
     controller.synchronizer.dispatch({ kind: 'changed' })
   })
   // Trigger the first sync.

@@ -4,7 +4,7 @@ import { type Cluster, type ClusterRequest, errorOfStatus } from '@kubewire/info
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { ingressFlags } from '@kubewire/nginx-gen'
 import { describe, expect, it } from 'vitest'
-import { checkCluster, checkPorts, fetchPodZone, ownPod } from './start-checks.ts'
+import { checkCluster, checkPorts, ownPod } from './start-checks.ts'
 
 function flagsOf(...argv: readonly string[]): IngressFlags {
   return parseFlags(ingressFlags, argv, { dialect: 'pflag' }).values
@@ -128,24 +128,6 @@ describe('checkCluster', () => {
     await expect(outcome).rejects.toThrow('the API server is unreachable: connection refused')
     expect(waits.slice(0, 3)).toEqual([1000, 1500, 2250])
     expect(waits).toHaveLength(9)
-  })
-})
-
-describe('fetchPodZone', () => {
-  const pod = { name: 'edge-0', namespace: 'edge' }
-  it('returns the zone label of the Node that runs the Pod', async () => {
-    const cluster = clusterOf({
-      '/api/v1/namespaces/edge/pods/edge-0': { spec: { nodeName: 'n1' } },
-      '/api/v1/nodes/n1': { metadata: { labels: { 'topology.kubernetes.io/zone': 'west' } } },
-    })
-    expect(await fetchPodZone(cluster, pod, silent)).toBe('west')
-  })
-
-  it('returns undefined and logs a warning if the Pod cannot be read', async () => {
-    const warnings: string[] = []
-    const log = { ...silent, warn: (message: string) => void warnings.push(message) }
-    expect(await fetchPodZone(clusterOf({}), pod, log)).toBeUndefined()
-    expect(warnings).toEqual(['failed to read the zone of the Node, ignoring topology hints'])
   })
 })
 

@@ -1,12 +1,11 @@
 // The checks that run once at startup: that the ports are free, the API server responds, and the Services and namespace
-// named by flags exist. Also finds the controller's own Pod and zone.
+// named by flags exist. Also finds the controller's own Pod.
 // Source: ingress-nginx 1.15 cmd/nginx/main.go and pkg/flags.
 
 import { createServer } from 'node:net'
 import { type Clock, type Log, systemClock, systemRandom } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
-import { Namespaces, Nodes, Pods, Services } from '@kubewire/informer/resources'
-import type { Node, Pod } from '@kubewire/kube-model'
+import { Namespaces, Services } from '@kubewire/informer/resources'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { StartError } from '../start-error.ts'
@@ -155,29 +154,6 @@ export function ownPod(env: {
 }): { readonly name: string; readonly namespace: string } | undefined {
   const { POD_NAME: name, POD_NAMESPACE: namespace } = env
   return name && namespace ? { name, namespace } : undefined
-}
-
-const zoneLabel = 'topology.kubernetes.io/zone'
-
-/**
- * Returns the zone of the Pod's Node, for topology-aware routing. Returns `undefined` if the Pod has no Node or the
- * Node has no zone label. If either cannot be read, it logs a warning and also returns `undefined`.
- */
-export async function fetchPodZone(
-  cluster: Cluster,
-  pod: { readonly name: string; readonly namespace: string },
-  log: Log,
-): Promise<string | undefined> {
-  try {
-    const { spec } = await cluster.request<Pod>({ method: 'GET', path: resourcePath(Pods, pod) })
-    const name = spec?.nodeName
-    if (name === undefined || name === '') return undefined
-    const node = await cluster.request<Node>({ method: 'GET', path: resourcePath(Nodes, { name }) })
-    return node.metadata?.labels?.[zoneLabel]
-  } catch (error) {
-    log.warn('failed to read the zone of the Node, ignoring topology hints', { error: messageOf(error) })
-    return undefined
-  }
 }
 
 // Reports whether the error is an HTTP response, which proves that the API server is reachable. Despite its name,

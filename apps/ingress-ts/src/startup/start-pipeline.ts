@@ -4,13 +4,13 @@
 
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-gen/internal'
+import { fetchPodZone } from '../cluster/pod-zone.ts'
 import { buildControllerOptions, prepareConfigPaths } from '../config/controller-options.ts'
 import type { DaemonContext } from '../daemon-context.ts'
 import { serveDestinationDns } from '../names/serve-names.ts'
 import { findLuaDirectory, linkLua } from '../nginx/link-lua.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { reportNginxPackage } from '../nginx/report-package.ts'
-import { fetchPodZone } from './start-checks.ts'
 import { streamNginxOptions } from './start-streams.ts'
 import type { WatchedInputs } from './start-watching.ts'
 import { rejectsWeakSignatures } from './weak-signatures.ts'
@@ -23,6 +23,8 @@ export interface PipelineStartupInputs {
   readonly files: NginxFiles
   readonly nginxVersion: Promise<string | undefined>
   readonly fallbackCertificate: Promise<string>
+  /** Receives the zone of the Pod's Node, if that could not be read at first. */
+  readonly onLateZone: (zone: string | undefined) => void
 }
 
 /**
@@ -35,8 +37,8 @@ export async function startPipeline(
   startupInputs: PipelineStartupInputs,
 ): Promise<Pipeline> {
   const { flags, log, pod } = context
-  const { files, fallbackCertificate } = startupInputs
-  const zone = flags['enable-topology-aware-routing'] ? await fetchPodZone(context.cluster, pod, log) : undefined
+  const { files, fallbackCertificate, onLateZone } = startupInputs
+  const zone = flags['enable-topology-aware-routing'] ? await fetchPodZone(context, onLateZone) : undefined
   // nginx's workers ask the controller over a Unix socket whether their open sessions, such as WebSockets, are still
   // allowed. If they cannot enter the run directory, they cannot reach that socket, so the check is turned off.
   const sessionsDirectory = files.inaccessibleDirectory === undefined ? files.sessionsDir : undefined
