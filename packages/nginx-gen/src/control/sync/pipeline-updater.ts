@@ -60,9 +60,16 @@ export class PipelineUpdater {
     return false
   }
 
-  /** Returns the extension if nginx has not accepted it yet. */
+  /**
+   * Returns the extension if nginx has not accepted it yet, and it may be reverted. At startup, one with a protective
+   * annotation may not, because there is no earlier version and the annotation's paths would be open.
+   */
   unacceptedExtension(): Pipeline['extension'] {
     const { extension, quarantine } = this.#pipeline
+    const isProtective = extension?.families?.some(({ annotations }) =>
+      annotations.some(({ protective }) => protective),
+    )
+    if (isProtective && !this.#hasSyncedOnce()) return undefined
     return extension === quarantine.lastGood.extension ? undefined : extension
   }
 
