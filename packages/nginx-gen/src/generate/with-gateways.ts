@@ -43,13 +43,13 @@ export function withGateways<T extends WithProblems<Model>>(
   { context, ingressReader }: Pick<TranslationBase, 'context' | 'ingressReader'>,
   slicesOf: EndpointSliceLookup,
 ): T {
-  const { snapshot, options } = context
+  const { options } = context
   if (options.gateway === undefined) return translation
   const { value: model } = translation
   const restrictedResolution = applyOwnership(gateways, ownership, { context, ingressReader }, model)
   // Collects the certificates, files, backends and filter values that the ports and their routes need.
   const resources = new GatewayResourceCollector(context, ingressReader, model)
-  const ports = buildGatewayHttpPorts(restrictedResolution.gateways, snapshot, options.gateway, resources)
+  const ports = buildGatewayHttpPorts(restrictedResolution.gateways, context, options.gateway, resources)
   for (const route of new Set(ports.flatMap(({ listeners }) => listeners).flatMap(({ routes }) => routes)))
     resources.addRoute(route, gateways.extensionRefCache)
   const { features, loadedObjects } = resources

@@ -38,7 +38,7 @@ interface AccessResult {
  * @param levels - the directives of `http`, the server and each location, outermost first
  */
 export function checkAccess(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessResult {
-  const checks = [addressCheck(levels, state), basicAuthCheck(levels, state), authRequestCheck(levels, state)].filter(
+  const checks = [addressesCheck(levels, state), basicAuthCheck(levels, state), authRequestCheck(levels, state)].filter(
     (check) => check !== undefined,
   )
   const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
@@ -63,15 +63,26 @@ function applySatisfyAny(checks: readonly AccessCheck[]): AccessResult {
   return { checks, status: denial?.status, tag }
 }
 
+// Where nginx.conf sets `$gateway_peer`, the lists must also admit that address (`GatewayPort.checksPeer`).
+function addressesCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
+  const peer = state.values.get('gateway_peer')
+  const peerCheck = peer ? addressCheck(levels, state, peer) : undefined
+  return peerCheck?.result === 'refused' ? peerCheck : addressCheck(levels, state, state.request.clientAddress)
+}
+
 // `allow` and `deny` form one list, which comes from the innermost block that has either directive. It is followed by
 // `routeRules`, the source ranges that Lua enforces and nginx.conf does not list. The first rule that matches decides.
-function addressCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
+function addressCheck(
+  levels: readonly (readonly SourceNode[])[],
+  state: RequestState,
+  address: string,
+): AccessCheck | undefined {
   const level = levels.findLast((nodes) => nodes.some(isAllowOrDeny))
   const unmatchedRules: SourceNode[] = []
   for (const node of [...(level?.filter(isAllowOrDeny) ?? []), ...(state.routeRules ?? [])]) {
     const [range = ''] = node.args
     const isAllowed = node.name === 'allow'
-    if (!rangeContains(range, state.request.clientAddress)) {
+    if (!rangeContains(range, address)) {
       unmatchedRules.push(node)
       continue
     }
@@ -79,7 +90,7 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
     // same applies to `allow all` after `deny` rules.
     const oppositeRanges = unmatchedRules.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
     const rangeText = range === 'all' && oppositeRanges.length > 0 ? `none of ${oppositeRanges.join(', ')}` : range
-    const description = `${state.request.clientAddress} is in ${rangeText}`
+    const description = `${address} is in ${rangeText}`
     return { node, result: isAllowed ? 'allowed' : 'refused', status: 403, description, tag: 'address-denied' }
   }
   return undefined

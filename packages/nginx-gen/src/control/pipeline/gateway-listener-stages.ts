@@ -93,7 +93,7 @@ function putPorts(parts: GatewayStageContext): void {
   const resolution = { ...emptyResolution, ...resolved }
   // Collects the certificates, files and policy values that the ports need.
   const resources = new GatewayResourceCollector(context, ingressReader, baseModel)
-  const ports = buildGatewayHttpPorts(resolution.gateways, context.snapshot, baseModel.options.gateway, resources)
+  const ports = buildGatewayHttpPorts(resolution.gateways, context, baseModel.options.gateway, resources)
   // If an access restriction in the main ConfigMap cannot be applied, this says why every route must answer 503. It is
   // read from an empty Ingress, which has only what it inherits from the ConfigMap.
   const { denialReason } = ingressReader(/* ingress */ {})

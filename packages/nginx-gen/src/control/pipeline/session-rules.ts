@@ -76,9 +76,9 @@ export function createSessionRules(
 const portsByListener = memoizeByIdentity((baseModel: Model) => {
   const byListener = new Map<string, ReturnType<SessionRules['gatewayPortOf']>>()
   for (const port of baseModel.gateway?.ports ?? []) {
-    const { gateway, policy, clientValidation } = port
+    const { gateway, policy, clientValidation, checksPeer } = port
     for (const { hostname } of port.listeners)
-      byListener.set(listenerKey(routerPortKey(port), hostname), { gateway, policy, clientValidation })
+      byListener.set(listenerKey(routerPortKey(port), hostname), { gateway, policy, clientValidation, checksPeer })
   }
   return byListener
 })

@@ -11,6 +11,7 @@
 //
 // A session's *owner* is the Ingress or route that accepted it. Its *origin* is the owner together with its Services.
 
+import { isPassthroughHop } from '../../generate/nginx-conf/real-ip.ts'
 import { parseGatewayBackendName } from '../../read/model/gateway-keys.ts'
 import { parseOwnerAndServices, type RequestSession, type Session } from '../../read/model/session.ts'
 import { normalizeTarget } from '../../simulate/request.ts'
@@ -98,6 +99,7 @@ function decodeRequest(
     certificateSubject,
     ...requestOrigin(namespace, name, ruleBackend, service),
     port: portOf(socket),
+    peerAddress: peerOf(socket),
     // The client's address and the backend can change after the fields were written. The later values take precedence.
     clientAddress: typeof client === 'string' ? client : initialClient,
     backend: typeof backend === 'string' ? backend : ruleBackend,
@@ -126,6 +128,7 @@ function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Se
     backend,
     ...requestOrigin(namespace, name, backend, ''),
     port: portOf(socket),
+    peerAddress: peerOf(socket),
     rulePath: path.join('\t'),
     appliedAccessChecks: undefined,
     authMethods: authKinds.split(' '),
@@ -163,4 +166,10 @@ function decodeHeaders(value: unknown): RequestSession['headers'] {
 /** Returns nginx's port from the `socket` field. That field lists addresses and ports, and ends with nginx's port. */
 function portOf(socket: string): number {
   return Number(socket.split(' ').at(-1))
+}
+
+/** Returns the peer's address from the `socket` field, or `''` if SSL passthrough hides it. */
+function peerOf(socket: string): string {
+  const [address = ''] = socket.split(' ')
+  return isPassthroughHop(address) ? '' : address
 }

@@ -51,5 +51,7 @@ export function checkTarget(
   )
     return { cause: 'denied', object: route }
   const protections = readProtections({ features: targetResult.features, path, target }, settings)
-  return checkClientAccess(protections, session, route)
+  const denial = checkClientAccess(protections, session, route)
+  if (denial !== undefined || !port.checksPeer) return denial
+  return checkClientAccess(protections, { ...session, clientAddress: session.peerAddress }, route)
 }

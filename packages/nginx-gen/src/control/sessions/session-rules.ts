@@ -36,7 +36,9 @@ export interface SessionRules {
   /** Returns the routing table entry with this key, in parsed form. */
   rulesEntry(key: string): RulesEntry | undefined
   /** Returns the Gateway port of a listener, given its key in the routing table, such as `Lhttps shop.example`. */
-  gatewayPortOf(listener: string): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation'> | undefined
+  gatewayPortOf(
+    listener: string,
+  ): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation' | 'checksPeer'> | undefined
   /** Returns the rules of a route, given its kind and name as `printRef` formats them. */
   rulesOfRoute(route: string): readonly ResolvedRule[]
   /** Returns the parsed settings of a list of ExtensionRef filters, given as `NAMESPACE/NAME,NAME,…`. */

@@ -43,6 +43,11 @@ export interface ClientAddressSource {
  */
 const hopAddresses = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
+/** Reports whether an address is one of `hopAddresses`. */
+export function isPassthroughHop(address: string): boolean {
+  return address === hopAddresses.trusted || address === hopAddresses.untrusted
+}
+
 /** Returns the address source of the HTTP and HTTPS ports that serve Ingresses, according to the ConfigMap. */
 export function ingressAddressSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientAddressSource {
   const usesProxyProtocol = settings['use-proxy-protocol']

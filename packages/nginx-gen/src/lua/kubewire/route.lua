@@ -64,8 +64,8 @@ local function set_only_route_prefixed(var, set)
 end
 
 -- Sets a route's variables and jumps to its settings class. `lacks_slash` means that the request is for /app while the
--- route is for /app/, so it must be redirected.
-local function jump_to_route(var, route, uri, lacks_slash)
+-- route is for /app/, so it must be redirected. `class` replaces the route's own class.
+local function jump_to_route(var, route, uri, lacks_slash, class)
   -- nginx checks the body size and the trailing slash before a location sets its variables, so check them first here
   -- too. $route_too_large makes the settings class answer 413, and $route_slash makes it redirect.
   if route.maxBody and (tonumber(var.content_length) or 0) > route.maxBody then
@@ -88,7 +88,7 @@ local function jump_to_route(var, route, uri, lacks_slash)
     -- Lets the settings class find the route's source ranges, CORS origins and timeouts.
     route_data.hand_over(var, route)
   end
-  return ngx.exec(route.class)
+  return ngx.exec(class or route.class)
 end
 
 -- rewrite phase: routes a request for an Ingress host.
@@ -176,6 +176,13 @@ local function apply_shared_origin(var, site)
   return port
 end
 
+-- Returns the copy of a route's settings class that denies every address, if the access rules of that class deny the
+-- connection's peer (see generate/routing/gateway-conf/peer-check.ts).
+local function class_for_denied_peer(var, route)
+  local is_denied = (var.gateway_peer or "") ~= "" and var["gateway_denies_" .. route.class:sub(#"@class-" + 1)] == "1"
+  return is_denied and route.class .. "-denied"
+end
+
 -- Routes a request to a Gateway API rule. It calls `unmatched(...)` if no rule matches, and `restart(...)` if the
 -- routing table changed during the lookup. It does not read the extra arguments `...` itself.
 local function route_site(var, socket, site, version, restart, unmatched, ...)
@@ -227,7 +234,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   if action then
     gateway_action.hand_over(action, match.prefix, port or var.pass_port)
   end
-  return jump_to_route(var, route, uri)
+  return jump_to_route(var, route, uri, false, not site.is_shared and class_for_denied_peer(var, route))
 end
 
 local function not_found()

@@ -52,8 +52,11 @@ function _M.apply(ctx)
   ctx.kubewire_timeouts = data.timeoutSeconds
   if data.ranges then
     data.rules = data.rules or address_ranges.compile(data.ranges)
+    -- $gateway_peer is set on a Gateway's own address if any peer can choose $remote_addr with a header.
+    local peer = var.gateway_peer or ""
+    local denies_peer = peer ~= "" and not address_ranges.admits(data.rules, peer)
     -- With SSL passthrough, $remote_addr can be that of a loopback proxy, and $kubewire_remote_addr is the client's.
-    if not address_ranges.admits(data.rules, var.kubewire_remote_addr or var.remote_addr) then
+    if denies_peer or not address_ranges.admits(data.rules, var.kubewire_remote_addr or var.remote_addr) then
       ngx.log(ngx.ERR, "access forbidden by rule")
       return ngx.exit(ngx.HTTP_FORBIDDEN)
     end

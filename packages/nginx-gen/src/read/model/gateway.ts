@@ -83,6 +83,11 @@ export interface GatewayPort {
    * could share the address of the Ingresses, so it treats forwarded headers as Ingresses do.
    */
   readonly isAssumedShared?: boolean
+  /**
+   * Whether allow and deny lists must admit the connection's peer, besides the address in a forwarding header. Set if a
+   * Gateway's own address takes that header from every peer, because no setting names a proxy.
+   */
+  readonly checksPeer?: boolean | undefined
 }
 
 /** The settings that a Gateway's `parametersRef` applies to all its routes. */

@@ -50,6 +50,8 @@ interface CommonSession {
 /** A request that is still being proxied: a WebSocket, a gRPC call, an event stream or a slow request. */
 export interface RequestSession extends CommonSession {
   readonly protocol: 'http' | 'https'
+  /** The address of the connection's peer, which differs from the client's behind a proxy. Empty if unknown. */
+  readonly peerAddress: string
   readonly method: string
   /** The request path by which nginx chose the rule. */
   readonly uri: string

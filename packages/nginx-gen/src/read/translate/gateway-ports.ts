@@ -4,7 +4,7 @@
 // port on which nginx listens for that group. It is `undefined` if the Gateway has no Service of its own, and instead
 // shares the address on which the controller serves Ingresses.
 
-import type { ClusterSnapshot, ConfigMap, Secret } from '@kubewire/kube-model'
+import type { ConfigMap, Secret } from '@kubewire/kube-model'
 import {
   frontendValidation,
   type Gateway,
@@ -12,9 +12,12 @@ import {
   type ResolvedListener,
 } from '@kubewire/kube-model/gateway'
 import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
+import { defaultSettings } from '../config-map/parse.ts'
+import type { Settings } from '../config-map/registry.ts'
 import type { GatewayOptions } from '../flags/gateway-options.ts'
 import type { GatewayParameters, GatewayPolicy, GatewayPort } from '../model/gateway.ts'
 import type { Certificate } from '../model/tls.ts'
+import type { ReadContext } from './drafts.ts'
 import { certificatesByName } from './gateway-certificates.ts'
 import { readParametersOrEmpty } from './gateway-parameters.ts'
 import { assignSocketPorts, isOffline, passthroughSocket } from './gateway-sockets.ts'
@@ -33,7 +36,7 @@ export interface PortResourceCollector {
 /** Builds the model's HTTP and HTTPS ports for all Gateways. */
 export function buildGatewayHttpPorts(
   gateways: readonly ResolvedGateway[],
-  snapshot: ClusterSnapshot,
+  { snapshot, settings }: Pick<ReadContext, 'snapshot' | 'settings'>,
   options: GatewayOptions,
   resources: PortResourceCollector,
 ): readonly GatewayPort[] {
@@ -48,6 +51,8 @@ export function buildGatewayHttpPorts(
       // A listener can be accepted and still have an error, such as a missing certificate. It then serves no traffic.
       const listeners = acceptedListeners.filter(({ fault }) => fault === undefined)
       const parameters = readParametersOrEmpty(snapshot, options, gateway.object)
+      const seemsShared = isAssumedShared(options, gateway, parameters)
+      const hasOwnAddress = localPort !== undefined && !seemsShared
       return {
         gateway: gateway.ref,
         port: object.port,
@@ -64,9 +69,18 @@ export function buildGatewayHttpPorts(
         parameters,
         policy: resources.addPolicy(gateway.object),
         ...(socketsWithLocalPort.has(passthroughSocket(socket)) && { isBehindPassthrough: true }),
-        ...(isAssumedShared(options, gateway, parameters) && { isAssumedShared: true }),
+        ...(seemsShared && { isAssumedShared: true }),
+        ...(hasOwnAddress && trustsEveryPeer(parameters, settings) && { checksPeer: true }),
       }
     })
+}
+
+/** Reports whether a Gateway takes the client's address from a header, although no setting names a proxy. */
+function trustsEveryPeer({ trustedProxies }: GatewayParameters, settings: Settings): boolean {
+  const readsHeader = settings['use-forwarded-headers'] || settings['enable-real-ip']
+  // Compared by identity, because an explicit `0.0.0.0/0` is the administrator's choice.
+  const hasDefaultProxies = settings['proxy-real-ip-cidr'] === defaultSettings['proxy-real-ip-cidr']
+  return readsHeader && hasDefaultProxies && trustedProxies === undefined && !settings['use-proxy-protocol']
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, lua } from '../../../language/syntax/node.ts'
+import { parseConfig } from '../../../language/syntax/parse.ts'
 import { renderGlobalErrorPages } from '../../../read/annotations/error-pages.ts'
 import { luaRoutingHook } from '../../../read/annotations/lua-directives.ts'
 import { hasHttp2Directive } from '../../../read/flags/nginx-version.ts'
@@ -25,6 +26,7 @@ import { renderRouterParts } from '../hosts/router-server.ts'
 import { renderForwardedOrigin } from './forwarded-origin.ts'
 import { headerRelaxationsOf, renderHeaderRelaxations } from './gateway-headers.ts'
 import { renderGatewayServer } from './gateway-servers.ts'
+import { renderPeerCheck, renderPeerVariable } from './peer-check.ts'
 
 /** Renders the servers for the ports of all Gateways that have their own Service. */
 export function renderDedicatedServers(
@@ -37,7 +39,12 @@ export function renderDedicatedServers(
   // The default server's directives, without its listeners and certificate hooks, because each Gateway has its own.
   const commonHead = renderRouterParts(render).head.filter((node) => !isListenerDirective(node))
   const groups = [...groupBy(dedicatedPorts, serverKeyOf).values()]
-  return groups.flatMap((group) => renderDedicatedServer(group, commonHead, classes, render))
+  const peerCheck = renderPeerCheck(ports.some(({ checksPeer }) => checksPeer) ? classes : [], render.model.settings)
+  const servers = groups.flatMap((group) => {
+    const head = group[0]?.checksPeer ? [...commonHead, ...peerCheck.server] : commonHead
+    return renderDedicatedServer(group, head, classes, render)
+  })
+  return [...peerCheck.http, ...servers]
 }
 
 function isListenerDirective(node: ConfigNode): boolean {
@@ -69,7 +76,8 @@ function renderDedicatedServer(
   const clientSource = gatewayAddressSource(firstPort, model)
   // The scheme and port that the client used at a proxy in front of nginx.
   const forwarded = renderForwardedOrigin(firstPort, clientSource, model)
-  const router = [...forwarded.router, luaRoutingHook('route_gateway')]
+  const peer = firstPort.checksPeer ? [renderPeerVariable(clientSource)] : []
+  const router = [...forwarded.router, ...peer, luaRoutingHook('route_gateway')]
   const head = [
     ...group.flatMap((port) => renderListen(port, model)),
     ...commonHead,
@@ -122,11 +130,8 @@ function renderClientCertValidation(
   { filePath, model }: RenderModel,
 ): readonly ConfigNode[] {
   if (validation === undefined) return []
-  // A named location skips the server's rewrite phase, so the fallback repeats the server's snippets and `if` checks.
-  const fallback = [
-    ...commonHead.filter((node) => node.kind === 'raw' || (node.kind === 'block' && node.name === 'if')),
-    ...router,
-  ]
+  // A named location skips the server's rewrite phase, so the fallback repeats its directives.
+  const fallback = [...commonHead.flatMap(rewriteDirectivesOf), ...router]
   return [
     directive('ssl_client_certificate', literal(filePath(validation.caFile))),
     directive('ssl_verify_client', validation.isOptional ? 'optional_no_ca' : 'on'),
@@ -142,4 +147,16 @@ function renderClientCertValidation(
     // 444 closes the connection without a response.
     block('location', ['@unverified'], validation.isOptional ? fallback : [directive('return', 444)]),
   ]
+}
+
+/**
+ * Returns an `if` block, or those directives of a snippet that run in the rewrite phase. The others are inherited, or
+ * like `location` not allowed in a named location.
+ */
+function rewriteDirectivesOf(node: ConfigNode): readonly ConfigNode[] {
+  if (node.kind !== 'raw') return node.kind === 'block' && node.name === 'if' ? [node] : []
+  const { value, problems } = parseConfig(node.text)
+  // The parser drops the variable of `set_by_lua_block`.
+  if (problems.length > 0 || node.text.includes('set_by_lua_block')) return [node]
+  return value.filter((one) => 'name' in one && /^(?:if|set(?:_(?!real_ip)\w+)?|return|rewrite|break)$/.test(one.name))
 }
