@@ -3,7 +3,7 @@
 // shared memory, and sets `$gateway_auth_host` and `$gateway_auth_target` (the URI) for each subrequest.
 
 import { hashText } from '../../../language/encoding/hash.ts'
-import { block, directive, literal, lua, word } from '../../../language/syntax/node.ts'
+import { block, type ConfigNode, directive, literal, lua, word } from '../../../language/syntax/node.ts'
 import { renderModsecurityOptOut } from '../../../read/annotations/modsecurity.ts'
 import type { RenderedSettings, RenderModel } from '../../nginx-conf/render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from '../../nginx-conf/request-headers.ts'
@@ -59,6 +59,7 @@ export function renderAuthSubrequest(
     directive('proxy_pass_request_headers', 'off'),
     directive('proxy_method', '$request_method'),
     ...renderHeaders(buildSubrequestHeaders(headers, render.requestHeaders), 'proxy_set_header'),
+    ...renderHeadersBucketSize(headers, settings['proxy-headers-hash-bucket-size']),
     directive('proxy_http_version', '1.1'),
     directive('proxy_buffer_size', literal(bufferSize)),
     directive('proxy_buffers', 4, literal(bufferSize)),
@@ -81,6 +82,17 @@ export function renderAuthSubrequest(
       ...predeclaredAuthHeaders.map((name) => block('map', [literal(''), `$${authHeaderVariable(name)}`], [])),
     ],
   }
+}
+
+/**
+ * Renders a larger bucket for the hash of header names if one of them needs it. A bucket holds two pointers, and the
+ * name with a 2-byte length, padded to 8 bytes (`ngx_hash_init`).
+ */
+function renderHeadersBucketSize(names: readonly string[], configuredBytes: number): readonly ConfigNode[] {
+  const neededBytes = 16 + 8 * Math.ceil((Math.max(0, ...names.map(({ length }) => length)) + 2) / 8)
+  if (neededBytes <= configuredBytes) return []
+  // With room for several such names, nginx finds a table size without a warning.
+  return [directive('proxy_headers_hash_bucket_size', 4 * neededBytes)]
 }
 
 /**
