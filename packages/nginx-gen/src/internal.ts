@@ -22,6 +22,7 @@ export {
   type WorkerQueryResult,
 } from './control/sessions/worker-answers.ts'
 export { decodeWorkerQuery, type WorkerQuery } from './control/sessions/worker-query.ts'
+export { findUnappliedServiceCondition, storedServiceRejections } from './control/status/gateway-service-status.ts'
 export { isLastReplica, replicaSelector } from './control/status/replicas.ts'
 export { type HandoverStep, planHandoverSteps } from './control/sync/handover-steps.ts'
 export {

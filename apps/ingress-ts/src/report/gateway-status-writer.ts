@@ -18,6 +18,8 @@ export interface GatewayStatusWriterParts {
   readonly log: Log
   readonly pipeline: Pipeline
   readonly isLeader: () => boolean
+  /** Returns a message for each Gateway, by `namespace/name`, whose Service the API server has rejected. */
+  readonly serviceRejections: () => ReadonlyMap<string, string>
 }
 
 export interface GatewayStatusWriter {
@@ -42,6 +44,7 @@ export function createGatewayStatusWriter({
   log,
   pipeline,
   isLeader,
+  serviceRejections,
 }: GatewayStatusWriterParts): GatewayStatusWriter {
   let addresses: readonly LoadBalancerIngress[] | undefined
   /** The routes whose status may be out of date, as `KIND namespace/name`. `undefined` means all routes. */
@@ -90,7 +93,7 @@ export function createGatewayStatusWriter({
     // Kubernetes timestamps have no fractional seconds.
     const now = new Date(wallClockMs()).toISOString().replace(/\.\d+/, '')
     const writes: PendingApiWrite[] = []
-    for (const update of planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)) {
+    for (const update of planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now, serviceRejections())) {
       // `object` is the cached object with the status that it should have.
       const { object, kind } = update
       const text = serializeStatus(object.status)

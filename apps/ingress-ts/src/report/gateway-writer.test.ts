@@ -47,7 +47,7 @@ function start() {
       if (path.endsWith('route/status') && codes.length > 0)
         throw errorOfStatus({ code: codes.shift() }, 'request', 'test')
     })
-  return { writer, put, written, refuseRoute, acceptedState }
+  return { writer, put, written, refuseRoute, acceptedState, request }
 }
 
 it.each([
@@ -109,4 +109,29 @@ it('creates the Service of a Gateway only as the leader, and updates its Endpoin
     writer.onChange({ kind, key })
     expect(await written('/'), `${kind} ${key}`).toMatchObject(expected)
   }
+})
+
+it.each([
+  [[422], 'ServiceRejected'],
+  [[403], 'ServiceRejected'],
+  [[422, 500], 'ServiceRejected'],
+  [[422, 409], 'ServiceRejected'],
+  [[422, 200], 'AddressNotAssigned'],
+  ...[401, 409, 429, 500, undefined].map((code) => [[code], 'AddressNotAssigned']),
+])('after the responses %j to the write of its Service, a Gateway has the reason %s', async (codes, reason) => {
+  const { writer, put, written, request } = start()
+  writer.onLeadershipChange(true)
+  put(...(await written('/configmaps')))
+  let status: object
+  request.mockImplementation(async ({ path, body }) => {
+    if (path.endsWith('edge/status')) status = body.status
+    if (!path.includes('/services/')) return
+    const code = codes.length > 1 ? codes.shift() : codes[0]
+    if (code !== 200) throw errorOfStatus({ code }, 'request', 'test')
+  })
+  // A new version of the Gateway gets its status even if that is unchanged.
+  put(gateway('shop/edge'))
+  writer.onConfigAccepted({ routes: [], haveGatewaysChanged: true })
+  await written('/')
+  expect(status.conditions.find(({ type }) => type === 'Programmed').reason).toBe(reason)
 })

@@ -2,26 +2,15 @@
 // that expose Gateways. The imported `plan*` functions compute the writes; this file decides when to call them, and
 // sends the result. Each kind of write has a loop, which computes its writes again after `markDirty`.
 
-import type { Log } from '@kubewire/daemon-kit'
-import { type Cluster, resourcePath } from '@kubewire/informer'
+import { resourcePath } from '@kubewire/informer'
 import { gatewayResource } from '@kubewire/informer/resources'
-import { type LoadBalancerIngress, refOf } from '@kubewire/kube-model'
-import { planGatewayServices, planGatewaySlices } from '@kubewire/nginx-gen/gateway'
-import { type AcceptedChanges, type Pipeline, planClassFinalizers } from '@kubewire/nginx-gen/internal'
+import type { LoadBalancerIngress } from '@kubewire/kube-model'
+import { type AcceptedChanges, planClassFinalizers } from '@kubewire/nginx-gen/internal'
 import type { StateChange } from '../cluster/cluster-state.ts'
+import { createGatewayServiceWriter, type GatewayServiceWriterParts } from './gateway-service-writer.ts'
 import { createGatewayStatusWriter } from './gateway-status-writer.ts'
 import { createWriteLoop } from './write-loop.ts'
-import { writeObject } from './write-object.ts'
-import type { PendingApiWrite, WriteQueue } from './write-queue.ts'
-
-export interface GatewayWriterParts {
-  readonly cluster: Cluster
-  readonly log: Log
-  /** Generates nginx's configuration. It provides the cached cluster objects, and the state that nginx has accepted. */
-  readonly pipeline: Pipeline
-  /** The `namespace/name` of the Service that selects the controller's Pods. */
-  readonly controllerService: string
-}
+import type { PendingApiWrite } from './write-queue.ts'
 
 /**
  * Receives the notifications that can make a write necessary. Only the leader writes statuses, finalizers and Services.
@@ -39,13 +28,18 @@ export interface GatewayWriter {
   close(): Promise<void>
 }
 
-export function createGatewayWriter(parts: GatewayWriterParts): GatewayWriter {
+export function createGatewayWriter(parts: GatewayServiceWriterParts): GatewayWriter {
   const { cluster, log, pipeline, controllerService } = parts
   let isLeader = false
-  const statusWriter = createGatewayStatusWriter({ cluster, log, pipeline, isLeader: () => isLeader })
-  const serviceLoop = createWriteLoop('the Service or ports of a Gateway', log, (queue) =>
-    queueServiceWrites(queue, parts, isLeader),
-  )
+  const serviceWriter = createGatewayServiceWriter(parts, () => statusWriter.reconcileGateways())
+  const serviceRejections = serviceWriter.rejections
+  const statusWriter = createGatewayStatusWriter({
+    cluster,
+    log,
+    pipeline,
+    serviceRejections,
+    isLeader: () => isLeader,
+  })
   const finalizerLoop = createWriteLoop('the finalizer of a GatewayClass', log, (queue) =>
     queue.replacePending(isLeader ? planFinalizerWrites(parts, { isLastReplicaStopping: false }) : []),
   )
@@ -54,17 +48,19 @@ export function createGatewayWriter(parts: GatewayWriterParts): GatewayWriter {
       isLeader = leads
       statusWriter.reconcileAll()
       finalizerLoop.markDirty()
-      serviceLoop.markDirty()
+      serviceWriter.onLeadershipChange(leads)
     },
     onAddresses: statusWriter.setAddresses,
     onConfigAccepted: ({ routes, haveGatewaysChanged }) => {
       if (haveGatewaysChanged) {
-        serviceLoop.markDirty()
+        serviceWriter.reconcile()
         statusWriter.reconcileAll()
       } else if (routes.length > 0) statusWriter.reconcileRoutes(routes)
     },
     onChange: ({ kind, key, previousIfSameConfig }) => {
-      // The change `kinds` means that the set of watched Gateway API kinds has changed.
+      // The change `kinds` means that the watched Gateway API kinds or versions have changed. A write to a version that
+      // is no longer served got a 404, and was dropped.
+      if (kind === 'kinds') statusWriter.reconcileAll()
       if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizerLoop.markDirty()
       // `previousIfSameConfig`, the object before the change, is set only if the spec is unchanged, as in a status
       // update. Reconcile that status again, unless this writer made the update itself. Ingress statuses have their own
@@ -76,7 +72,7 @@ export function createGatewayWriter(parts: GatewayWriterParts): GatewayWriter {
       // `key` is `namespace/name`, and the names of the Services of Gateways start with `gateway-`.
       const affectsGateways = key === controllerService || key.includes('/gateway-')
       if (!affectsGateways) return
-      serviceLoop.markDirty()
+      serviceWriter.reconcile()
       statusWriter.reconcileGateways()
     },
     removeClassFinalizers: async () => {
@@ -85,39 +81,14 @@ export function createGatewayWriter(parts: GatewayWriterParts): GatewayWriter {
       await Promise.all(planFinalizerWrites(parts, { isLastReplicaStopping: true }).map(({ send }) => send()))
     },
     close: async () => {
-      await Promise.all([statusWriter.close(), serviceLoop.close(), finalizerLoop.close()])
+      await Promise.all([statusWriter.close(), serviceWriter.close(), finalizerLoop.close()])
     },
   }
 }
 
-/** Queues the writes of the Services and EndpointSlices that expose Gateways. */
-function queueServiceWrites(
-  queue: WriteQueue,
-  { cluster, pipeline, controllerService }: GatewayWriterParts,
-  isLeader: boolean,
-): void {
-  // The model describes what nginx serves. The empty list selects no routes, because they are not needed here.
-  const model = pipeline.acceptedState([])?.model
-  // Gateways get their own Services only with `--gateway-service-type`.
-  if (model?.options.gateway?.serviceType === undefined) return
-  const snapshot = pipeline.view.snapshot()
-  const writes = [
-    // Every replica writes the EndpointSlices, so that a rollout need not wait for a new leader.
-    ...planGatewaySlices(snapshot, model.options.gateway, controllerService),
-    ...(isLeader ? planGatewayServices(model, snapshot) : []),
-  ]
-  queue.replacePending(
-    writes.map((write) => ({
-      objectRef: refOf(write.object),
-      fingerprint: JSON.stringify(write),
-      send: () => writeObject(cluster, write),
-    })),
-  )
-}
-
 /** Returns the patches of the GatewayClasses. With `isLastReplicaStopping`, they remove this controller's finalizer. */
 function planFinalizerWrites(
-  { cluster, pipeline }: GatewayWriterParts,
+  { cluster, pipeline }: GatewayServiceWriterParts,
   { isLastReplicaStopping }: { readonly isLastReplicaStopping: boolean },
 ): readonly PendingApiWrite[] {
   return planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLastReplicaStopping).map(

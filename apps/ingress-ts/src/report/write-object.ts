@@ -5,7 +5,11 @@ import { ConfigMaps, EndpointSlices, Services } from '@kubewire/informer/resourc
 import type { InfrastructureWrite } from '@kubewire/nginx-gen/gateway'
 
 /** Creates, replaces, server-side applies or deletes the object, according to `verb`. */
-export function writeObject(cluster: Cluster, { verb, object }: InfrastructureWrite): Promise<unknown> {
+export function writeObject(
+  cluster: Cluster,
+  { verb, object }: InfrastructureWrite,
+  fieldManager = 'ingress-ts',
+): Promise<unknown> {
   const resource = [ConfigMaps, Services].find(({ kind }) => kind === object.kind) ?? EndpointSlices
   const { namespace = '', name = '' } = object.metadata ?? {}
   const path = resourcePath(resource, verb === 'create' ? { namespace } : { namespace, name })
@@ -15,7 +19,7 @@ export function writeObject(cluster: Cluster, { verb, object }: InfrastructureWr
   return cluster.request({
     method: 'PATCH',
     path,
-    query: { fieldManager: 'ingress-ts', force: 'true' },
+    query: { fieldManager, force: 'true' },
     contentType: 'application/apply-patch+yaml',
     body: object,
   })

@@ -10,6 +10,10 @@ import type { GatewayOptions } from '../../read/flags/gateway-options.ts'
 export interface InfrastructureWrite {
   readonly verb: 'create' | 'update' | 'apply' | 'delete'
   readonly object: ConfigMap | Service | EndpointSlice
+  /** The part of a Service to apply, as a second field manager, if the API server rejects `object`. */
+  readonly ifRejected?: Service
+  /** What that field manager applies after `object` has been accepted, to give up its fields. */
+  readonly ifAccepted?: Service
 }
 
 /** The annotation that names the controller which created a Service. */

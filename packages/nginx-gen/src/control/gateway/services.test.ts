@@ -74,6 +74,58 @@ describe('a Gateway with its own Service', () => {
   })
 })
 
+describe('the source ranges of a Gateway', () => {
+  const parametersRef = { group: '', kind: 'ConfigMap', name: 'own' }
+  const edge = gateway('shop/edge', [{}], { infrastructure: { parametersRef } })
+  const withRanges = (ranges) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace: 'shop', name: 'own' },
+    data: ranges ? { 'load-balancer-source-ranges': ranges } : {},
+  })
+
+  it.each([
+    ['', '10.1.2.3/8', ['10.0.0.0/8']],
+    ['10.0.0.0/8', '10.1.0.0/16', ['10.1.0.0/16']],
+    ['10.0.0.0/8, 192.0.2.0/24', '192.0.2.0/24', ['192.0.2.0/24']],
+    ['10.1.0.0/16', '10.0.0.0/8', undefined],
+    ['10.0.0.0/8', '10.1.0.0/16, 192.0.2.0/24', undefined],
+    ['10.0.0.0/8', '10.0.0.0/8, 10.1.0.0/16', undefined],
+    ['::/0', '10.0.0.0/8', undefined],
+    ['10.0.0.0/8', '', undefined],
+  ])('that change from %j to %j give a rejected update the ranges %j', (before, after, expected) => {
+    const [write] = writesFor([...settle(edge, withRanges(before)), withRanges(after)])
+    expect(write.ifRejected?.spec).toEqual(expected && { loadBalancerSourceRanges: expected })
+  })
+
+  it.each([
+    ['another type', { type: 'NodePort' }, {}],
+    [
+      'a range of its other family',
+      { ipFamilies: ['IPv4', 'IPv6'], loadBalancerSourceRanges: ['10.0.0.0/8', 'fd00::/8'] },
+      {},
+    ],
+    ['a narrower annotation', {}, { 'service.beta.kubernetes.io/load-balancer-source-ranges': '10.1.0.0/16' }],
+  ])('are not applied alone to a Service with %s', (_, spec, annotations) => {
+    const objects = settle(edge, withRanges(''))
+    const own = objects.find(({ kind }) => kind === 'Service')
+    Object.assign(own.spec, spec)
+    Object.assign(own.metadata.annotations, annotations)
+    expect(
+      writesFor([...objects, withRanges('10.0.0.0/8')]).find(({ object }) => object.kind === 'Service').ifRejected,
+    ).toBeUndefined()
+  })
+
+  it.each([
+    ['NodePort', 'InvalidParameters'],
+    ['ClusterIP', 'Accepted'],
+    ['LoadBalancer', 'Accepted'],
+  ])('with --gateway-service-type=%s give it the reason %s', (serviceType, reason) => {
+    const { gateways } = modelOf([edge, withRanges('10.0.0.0/8')], { serviceType }).gateway.resolution
+    expect(gateways[0].conditions[0]).toMatchObject({ type: 'Accepted', reason })
+  })
+})
+
 describe('invalid parameters of a GatewayClass', () => {
   const ranges = 'load-balancer-source-ranges'
   const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'system', name: 'class' }

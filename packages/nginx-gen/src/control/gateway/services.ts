@@ -19,6 +19,7 @@ import {
   type InfrastructureWrite,
   isGatewayService,
 } from './service-identity.ts'
+import { hasPartialUpdate, planServiceUpdate } from './source-ranges.ts'
 
 const hashAnnotation = 'kubewire/applied-hash'
 
@@ -68,13 +69,13 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     const isDeleted = current === undefined || current.metadata?.deletionTimestamp
     return ports === undefined || isDeleted ? [] : buildGatewayService(object, ports, options)
   })
-  const needsApply = (service: Service): boolean => {
+  const planApply = (service: Service): readonly InfrastructureWrite[] => {
     const existing = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
-    if (existing === undefined) return true
+    if (existing === undefined) return [{ verb: 'apply', object: service }]
     // A Service of the same name that this controller did not create for the Gateway is never overwritten.
-    return (
-      isGatewayService(existing, options, snapshot) && !deepEqual(comparedFields(existing), comparedFields(service))
-    )
+    if (!isGatewayService(existing, options, snapshot)) return []
+    const isCurrent = !hasPartialUpdate(existing) && deepEqual(comparedFields(existing), comparedFields(service))
+    return isCurrent ? [] : [planServiceUpdate(service, existing)]
   }
   // The ConfigMap also stores the last valid parameters of each GatewayClass in use, which apply if the current ones
   // become invalid.
@@ -89,7 +90,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
       portsConfigMapOf(snapshot, options),
       Object.fromEntries(lastGood),
     ),
-    ...wantedServices.filter(needsApply).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
+    ...wantedServices.flatMap(planApply),
     ...existingServices
       .filter((service) => isObsolete(service, options, snapshot))
       .map((service): InfrastructureWrite => ({ verb: 'delete', object: { ...service, kind: 'Service' } })),

@@ -3,13 +3,59 @@
 // reason and message of a condition that is false.
 
 import { keyOf, type LoadBalancerIngress, printRef, type Service } from '@kubewire/kube-model'
-import type { Fault, GatewaySnapshot, ResolvedGateway } from '@kubewire/kube-model/gateway'
+import type { Condition, Fault, Gateway, GatewaySnapshot, ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { resourceLimits } from '../../read/flags/budgets.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import { listenersBySocket } from '../../read/translate/gateway-sockets.ts'
 import { gatewayServiceName, isGatewayService } from '../gateway/service-identity.ts'
 import { exposedPorts } from '../gateway/services.ts'
+
+/**
+ * The reasons of `Programmed=False` for a Gateway whose Service does not match its settings. Such a Gateway keeps
+ * serving, and may be more open than those settings say.
+ */
+const unappliedServiceReasons = { rejected: 'ServiceRejected', ranges: 'SourceRangesNotApplied' } as const
+
+/** Maps a Gateway's `namespace/name` to a message about the write of its Service that the API server has rejected. */
+export type ServiceRejections = ReadonlyMap<string, string>
+
+/** Returns the rejections that the statuses of the Gateways report. */
+export function storedServiceRejections({ gateways }: GatewaySnapshot): ServiceRejections {
+  const rejections = new Map<string, string>()
+  for (const gateway of gateways ?? []) {
+    const { reason, message = '' } = findUnappliedServiceCondition(gateway) ?? {}
+    if (reason === unappliedServiceReasons.rejected) rejections.set(keyOf(gateway), message)
+  }
+  return rejections
+}
+
+/** Returns the condition of a Gateway's status that has one of the `unappliedServiceReasons`. */
+export function findUnappliedServiceCondition(gateway: Gateway): Condition | undefined {
+  const { status } = gateway as { readonly status?: { readonly conditions?: readonly Condition[] } }
+  const reasons: readonly string[] = Object.values(unappliedServiceReasons)
+  return status?.conditions?.find(({ type, reason }) => type === 'Programmed' && reasons.includes(reason))
+}
+
+/** Returns a fault if the API server has rejected the Gateway's Service, or the Service cannot have its source ranges. */
+export function checkServiceApplied(
+  { ref, object }: ResolvedGateway,
+  gatewayModel: GatewayModel,
+  options: GatewayOptions,
+  rejections: ServiceRejections,
+): Fault | undefined {
+  const message = rejections.get(keyOf(object))
+  if (message !== undefined) return { reason: unappliedServiceReasons.rejected, message }
+  const { parameters = {} } =
+    exposedPorts(gatewayModel).find(({ gateway }) => printRef(gateway) === printRef(ref)) ?? {}
+  const { serviceType = options.serviceType, sourceRanges } = parameters
+  if (serviceType !== 'NodePort' || sourceRanges === undefined) return undefined
+  return {
+    reason: unappliedServiceReasons.ranges,
+    message:
+      "the GatewayClass's load-balancer-source-ranges does not apply to a NodePort Service; give the Gateway allowlist-source-range with external-traffic-policy: Local",
+  }
+}
 
 export function ownServiceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service | undefined {
   return snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)

@@ -24,7 +24,14 @@ import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-opt
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import { supportedGatewayFeatures } from './gateway-features.ts'
-import { addressesOf, checkOwnServiceReady, ownServiceOf, whyNoOwnService } from './gateway-service-status.ts'
+import {
+  addressesOf,
+  checkOwnServiceReady,
+  checkServiceApplied,
+  ownServiceOf,
+  type ServiceRejections,
+  whyNoOwnService,
+} from './gateway-service-status.ts'
 
 const sharedAddressCondition: Condition = {
   type: 'kubewire/SharedAddress',
@@ -47,6 +54,7 @@ export function planGatewayStatuses(
   snapshot: GatewaySnapshot,
   sharedAddresses: readonly LoadBalancerIngress[] | undefined,
   now: string,
+  rejections: ServiceRejections = new Map(),
 ): Iterable<StatusUpdate> {
   const { model } = running
   const gatewayModel = model.gateway
@@ -57,6 +65,7 @@ export function planGatewayStatuses(
     options,
     snapshot,
     sharedAddresses,
+    rejections,
     // Gateways are served only through dynamic routing: Lua looks a request up in a routing table, and sends it to a
     // named nginx location. `running.classes` lists those locations, so it is empty if there is no such table.
     hasRoutingTable: running.classes.length > 0,
@@ -85,6 +94,7 @@ interface ProgressContext {
   readonly options: GatewayOptions
   readonly snapshot: GatewaySnapshot
   readonly sharedAddresses: readonly LoadBalancerIngress[] | undefined
+  readonly rejections: ServiceRejections
   readonly hasRoutingTable: boolean
   /** The explanation to give if there is no routing table. */
   readonly whyNotServed: string
@@ -98,8 +108,9 @@ function gatewayProgressOf(resolved: ResolvedGateway, context: ProgressContext):
   const { gatewayModel, options, snapshot, sharedAddresses, hasRoutingTable, whyNotServed } = context
   const usesSharedAddress = sharesAddress(options, resolved.object)
   const whyNoService = usesSharedAddress ? undefined : whyNoOwnService(resolved, snapshot, options)
+  const serviceFault = checkServiceApplied(resolved, gatewayModel, options, context.rejections)
   if (whyNoService !== undefined)
-    return { addresses: [], fault: { reason: 'AddressNotAssigned', message: whyNoService } }
+    return { addresses: [], fault: serviceFault ?? { reason: 'AddressNotAssigned', message: whyNoService } }
 
   const assignedAddresses = usesSharedAddress ? sharedAddresses : addressesOf(ownServiceOf(resolved, snapshot))
   if (assignedAddresses === undefined) return undefined
@@ -112,6 +123,7 @@ function gatewayProgressOf(resolved: ResolvedGateway, context: ProgressContext):
   const denialFault = denied === undefined ? undefined : { reason: 'Invalid', message: denied }
   const fault =
     denialFault ??
+    serviceFault ??
     checkAddressesAssigned(resolved.object, addresses) ??
     checkOwnServiceReady(resolved, gatewayModel, snapshot, options)
   // `notices` are additional, informational conditions. A Gateway that is shared although `--shared-gateways`

@@ -6,6 +6,7 @@
 // class's last valid ("last good") parameters there, so that a mistake in a class does not stop the Gateways that are
 // already running. A `Fault` is an error, with the reason and message for a status condition.
 
+import { parseCidr } from '@kubewire/kube-model'
 import {
   type Fault,
   type Gateway,
@@ -54,11 +55,15 @@ export function readGatewayParameters(
   }
   const reference = gateway?.spec?.infrastructure?.parametersRef
   const gatewayEntries = readParametersConfigMap(snapshot, reference, gateway?.metadata?.namespace, 'Gateway')
-  return gatewayEntries.error ?? mergeParameters(classValues, gatewayEntries.values)
+  return gatewayEntries.error ?? mergeParameters(classValues, gatewayEntries.values, options)
 }
 
 /** Applies a Gateway's entries over those of its class. Returns an error if the class or other entries forbid one. */
-function mergeParameters(classValues: ParameterValues, gatewayValues: ParameterValues): GatewayParameters | Fault {
+function mergeParameters(
+  classValues: ParameterValues,
+  gatewayValues: ParameterValues,
+  options: GatewayOptions,
+): GatewayParameters | Fault {
   const forbidden = firstForbiddenKey(classValues, gatewayValues)
   if (forbidden !== undefined)
     return invalidParametersError(gatewayField, `the GatewayClass does not list ${forbidden} in gateway-keys`)
@@ -67,20 +72,38 @@ function mergeParameters(classValues: ParameterValues, gatewayValues: ParameterV
   if (proxiesError !== undefined) return proxiesError
   const singleValue = (key: string): string | undefined => values.get(key)?.[0]
   const type = singleValue('service-type')
-  const isOtherThanLoadBalancer = type !== undefined && type !== 'LoadBalancer'
-  if (isOtherThanLoadBalancer && gatewayValues.has('load-balancer-source-ranges'))
-    return invalidParametersError(gatewayField, `load-balancer-source-ranges does not apply to a ${type} Service`)
+  // A default of ClusterIP exposes nothing outside the cluster, so a Gateway may have ranges with it.
+  const checkedType = type ?? (options.serviceType === 'NodePort' ? 'NodePort' : 'LoadBalancer')
+  if (checkedType !== 'LoadBalancer' && gatewayValues.has('load-balancer-source-ranges'))
+    return invalidParametersError(
+      gatewayField,
+      `load-balancer-source-ranges does not apply to a ${checkedType} Service`,
+    )
   const usesProxyProtocol = singleValue('use-proxy-protocol')
   return {
     serviceType: type,
     externalTrafficPolicy: singleValue('external-traffic-policy'),
     ipFamilyPolicy: singleValue('ip-family-policy'),
     ipFamilies: values.get('ip-families'),
-    sourceRanges: values.get('load-balancer-source-ranges'),
-    trustedProxies: values.get('trusted-proxies'),
+    sourceRanges: values.get('load-balancer-source-ranges')?.map(canonicalCidr),
+    trustedProxies: values.get('trusted-proxies')?.map(proxyCidr),
     usesProxyProtocol: usesProxyProtocol === undefined ? undefined : usesProxyProtocol === 'true',
     usesForwardedProto: singleValue('use-forwarded-proto') === 'true' || undefined,
   }
+}
+
+/**
+ * Clears host bits, as in 203.0.113.7/24, which the API server rejects with `StrictIPCIDRValidation`. Also respells
+ * IPv6 addresses such as `1:2:3:4:5:6:7::`, which nginx rejects.
+ */
+function canonicalCidr(text: string): string {
+  return parseCidr(text)?.text ?? text
+}
+
+/** nginx cannot parse the broadcast address. No peer has it, so it becomes another range that trusts no proxy. */
+function proxyCidr(text: string): string {
+  const range = canonicalCidr(text)
+  return range === '255.255.255.255/32' ? '0.0.0.0/32' : range
 }
 
 /** Returns the first key of a Gateway that its class does not allow it to set. */
