@@ -4,6 +4,7 @@
 import type { Ingress, Service } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
+import { findUnappliedServiceCondition } from '@kubewire/nginx-gen/internal'
 
 /**
  * Reports whether the name of a class or Gateway suggests that it is not public. `rilb` is GKE's regional internal load
@@ -81,8 +82,15 @@ const splitList = (text: unknown = ''): readonly string[] =>
  * Infers which clients can connect to a Gateway from its name, class and annotations, and from its parameters. These
  * are the data of the ConfigMaps named by `parametersRef` of the Gateway and of its GatewayClass, with the keys that
  * Kubewire's nginx-based controller, ingress-ts, understands.
+ *
+ * @param defaultServiceType - the value of `--gateway-service-type`, if it is known
  */
-export function inferGatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): GatewayAccess {
+export function inferGatewayAccess(
+  snapshot: GatewaySnapshot,
+  gateway: Gateway,
+  defaultServiceType?: string,
+): GatewayAccess {
+  const { metadata, spec } = gateway
   const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
@@ -94,14 +102,16 @@ export function inferGatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }
     ...gatewayParameters
   } = dataOf(parametersRef, metadata?.namespace)
   const parameters = { ...dataOf(classParametersRef, classParametersRef?.namespace), ...gatewayParameters }
-  const isInternalByAnnotation = [metadata?.annotations, annotations].some(hasInternalAnnotation)
+  // If the status says that the Service is out of date, the Gateway's settings prove nothing about its load balancer.
+  const isApplied = findUnappliedServiceCondition(gateway) === undefined
+  const isInternalByAnnotation = isApplied && [metadata?.annotations, annotations].some(hasInternalAnnotation)
+  const seemsInternal =
+    [metadata?.name, spec?.gatewayClassName].some(isInternalName) || parameters['service-type'] === 'ClusterIP'
+  const hasRanges = isApplied && (splitList(parameters['service-type'])[0] ?? defaultServiceType) !== 'NodePort'
   return {
-    isInternal:
-      isInternalByAnnotation ||
-      [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
-      parameters['service-type'] === 'ClusterIP',
+    isInternal: isInternalByAnnotation || (isApplied && seemsInternal),
     isInternalByAnnotation,
-    loadBalancerRanges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
+    loadBalancerRanges: Object.entries(hasRanges ? { ...metadata?.annotations, ...annotations, ...parameters } : {})
       .filter(([key]) => isAllowlistKey(key))
       .flatMap(([, value]) => splitList(value)),
     nginxAllowlist: splitList(allowed),

@@ -32,7 +32,7 @@ export function checkSourceRanges(
   const gatewayObject = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const [namespace = '', name = ''] = (nginxModel?.options.configMap ?? '').split('/')
   const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
-  const access = gatewayObject && inferGatewayAccess(snapshot, gatewayObject)
+  const access = gatewayObject && inferGatewayAccess(snapshot, gatewayObject, nginxModel?.options.gateway?.serviceType)
   // The Gateway's parameters apply only if ingress-ts serves it.
   const simulatedAccess = nginxModel && access
   // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.

@@ -207,6 +207,42 @@ describe('on a cluster, a Gateway with', () => {
   ])
 })
 
+describe('a client outside the source ranges of a Gateway with', () => {
+  const parametersRef = { group: '', kind: 'ConfigMap', name: 'own' }
+  const ranges = { 'load-balancer-source-ranges': '10.0.0.0/8' }
+  const programmed = (reason) => [{ type: 'Programmed', status: 'False', reason, message: 'what it says' }]
+  const reporting = (reason, annotations = {}, listenerReason = 'Pending') =>
+    gateway(
+      'edge',
+      { gatewayClassName: 'kubewire', infrastructure: { parametersRef, annotations } },
+      reason && {
+        conditions: programmed(reason),
+        listeners: [{ name: 'http', conditions: programmed(listenerReason) }],
+      },
+    )
+  const internal = { 'service.beta.kubernetes.io/aws-load-balancer-scheme': 'internal' }
+  const undecided = `${unknown} Gateway edge status.conditions`
+  const classRef = { ...parametersRef, namespace: 'default' }
+  const nodePortClass = [
+    configMap('own', { ...ranges, 'service-type': 'NodePort' }),
+    { ...gatewayClass('kubewire'), spec: { controllerName: 'kubewire/ingress-ts', parametersRef: classRef } },
+  ]
+
+  itAnswers([...base, configMap('own', ranges)], { ...question, from: '203.0.113.9' }, [
+    ['no status', [reporting()], {}, `${fails} Gateway edge spec.infrastructure`],
+    ['a rejected Service', [reporting('ServiceRejected')], {}, undecided, { says: /what it says/ }],
+    ['a rejected Service that should be internal', [reporting('ServiceRejected', internal)], {}, undecided],
+    ['ranges that are not applied', [reporting('SourceRangesNotApplied')], {}, undecided],
+    [
+      'a rejected Service and an invalid listener',
+      [reporting('ServiceRejected', {}, 'Invalid')],
+      {},
+      `${fails} Gateway edge status.listeners`,
+    ],
+    ['the NodePort Service of its class', [own(), ...nodePortClass], {}, 'reaches web'],
+  ])
+})
+
 describe('a route whose status says that', () => {
   const parent = (parentRef, status, type = 'Accepted') => ({
     parentRef,

@@ -3,6 +3,7 @@
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Condition, GatewayRoute, GatewaySnapshot, ResolvedListener } from '@kubewire/kube-model/gateway'
+import { findUnappliedServiceCondition } from '@kubewire/nginx-gen/internal'
 import { invalidField } from '../../cluster/doubt-reason.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
@@ -31,7 +32,9 @@ export function checkGatewayStatus(
   const listenerFailure = status?.listeners
     ?.find(({ name }) => name === object.name)
     ?.conditions?.find((one) => one.type === 'Programmed' && one.status === 'False')
-  if (listenerFailure !== undefined) {
+  // A Gateway whose Service is out of date keeps serving, although its valid listeners are `Pending`.
+  const unapplied = gatewayObject && findUnappliedServiceCondition(gatewayObject)
+  if (listenerFailure !== undefined && (unapplied === undefined || listenerFailure.reason !== 'Pending')) {
     const what = `the controller has not programmed listener ${object.name}: ${listenerFailure.message}`
     return [failingHop('route', { what, object: ref, field: 'status.listeners', fix })]
   }
@@ -43,7 +46,8 @@ export function checkGatewayStatus(
   const { type, reason, message } = reportedCondition
   const what = `${printRef(gateway)} has ${type}=${reportedCondition.status} (${reason}): ${message}`
   // `ListenersNotValid` may concern other listeners, so this one may still work.
-  const isCertain = reportedCondition.status === 'False' && reason !== 'ListenersNotValid'
+  const isCertain =
+    reportedCondition.status === 'False' && reason !== 'ListenersNotValid' && reportedCondition !== unapplied
   const problem = { what, object: gateway, field: 'status.conditions', fix }
   return [
     isCertain ? failingHop('route', problem) : unknownHop('route', { ...problem, reason: invalidField(problem.field) }),
