@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { whyNoIngress } from '../harness/guards.ts'
 import { waysIn } from './lab/client-address.ts'
+import { peerCases } from './lab/gateway-peers.ts'
 import { openLab } from './lab/open-lab.ts'
 
 describe.skipIf(whyNoIngress() !== undefined).each([true, false])('with SSL passthrough %s', (hasPassthrough) => {
@@ -22,4 +23,11 @@ describe.skipIf(whyNoIngress() !== undefined).each([true, false])('with SSL pass
   it.each(Object.keys(waysIn))('access rules and backends see the client behind %s', async (name) => {
     expect(await lab.run('wayIn', name)).toEqual([])
   })
+
+  it.each(Object.keys(peerCases))("a header on a Gateway's own address, with %s", async (name) => {
+    expect(await lab.run('forgedHeader', [name, hasPassthrough])).toEqual([])
+  })
+
+  if (!hasPassthrough)
+    it('a new list closes the session of a peer that it denies, whatever its header', () => lab.run('forgedSession'))
 })

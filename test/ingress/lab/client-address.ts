@@ -25,7 +25,12 @@ const listeners = [
 const parentRefs = [{ namespace: 'ingress', name: 'edge' }, { name: 'own' }]
 
 /** The status of one request. `named` is the address in a PROXY header. */
-async function send(protocol, port, host, { from = good, named = '', headers = {}, servername = host, path = '/' }) {
+export async function send(
+  protocol,
+  port,
+  host,
+  { from = good, named = '', headers = {}, servername = host, path = '/' },
+) {
   const plain = connect({ port, host: '127.0.0.1', localAddress: from })
   await once(plain, 'connect')
   if (named) await new Promise((sent) => plain.write(`PROXY TCP4 ${named} 192.0.2.9 40000 ${port}\r\n`, sent))
@@ -45,7 +50,7 @@ async function send(protocol, port, host, { from = good, named = '', headers = {
 }
 
 /** Creates the objects, and returns the HTTP and HTTPS ports of the Gateway with a Service. */
-async function prepare(lab: Lab, hasPassthrough: boolean) {
+export async function prepare(lab: Lab, hasPassthrough: boolean) {
   execFileSync('ip', ['route', 'replace', 'local', '198.51.100.0/24', 'dev', 'lo'])
   const lists = { type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'ranges' } }
   const marks = { type: 'RequestHeaderModifier', requestHeaderModifier: { set: [{ name: 'X-Mark', value: '1' }] } }

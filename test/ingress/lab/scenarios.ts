@@ -3,6 +3,8 @@ import { gateReferee } from '../../policy/gate/referee.ts'
 import { boundary } from './boundary.ts'
 import { clientAddressScenarios } from './client-address.ts'
 import { addApplications, makeEdits, prepareDeployments } from './deployments.ts'
+import { extremeScenarios } from './gateway-extremes.ts'
+import { peerScenarios } from './gateway-peers.ts'
 import { gatewayScenarios } from './gateways.ts'
 import { growth } from './growth.ts'
 import { headerMatchScenarios } from './header-matches.ts'
@@ -10,6 +12,7 @@ import { isolationScenarios } from './isolation.ts'
 import { keyMaterialScenarios } from './key-material.ts'
 import { manyRouteScenarios } from './many-routes.ts'
 import { observeMigration } from './migration/observe.ts'
+import { missingInputScenarios } from './missing-inputs.ts'
 import { moveScenarios } from './move-to-gateway.ts'
 import { oldWorkerScenarios } from './old-workers.ts'
 import { postgres } from './postgres.ts'
@@ -40,6 +43,9 @@ export const scenarios = {
   ...clientAddressScenarios,
   ...swapScenarios,
   ...gatewayScenarios,
+  ...extremeScenarios,
+  ...peerScenarios,
+  ...missingInputScenarios,
   ...streamNginxScenarios,
   ...headerMatchScenarios,
   ...manyRouteScenarios,
