@@ -44,6 +44,25 @@ export const missingInputScenarios = {
     lab.configure({})
   },
 
+  'a deleted ConfigMap of proxy-set-headers applies while the main one names it': async (lab: Lab) => {
+    const headers = configMap('ingress', 'headers', { 'X-User': 'nobody' })
+    const user = async () => {
+      await lab.synced()
+      await get('shop.victim.test', '/', { 'x-user': 'admin' })
+      return lab.seen.victim.at(-1).headers['x-user']
+    }
+    lab.apply(headers)
+    lab.configure({ 'proxy-set-headers': 'ingress/headers' })
+    assert.equal(await user(), 'nobody')
+    lab.remove(headers)
+    assert.equal(await user(), 'nobody')
+    lab.configure({})
+    assert.equal(await user(), 'admin')
+    lab.configure({ 'proxy-set-headers': 'ingress/headers' })
+    assert.equal(await user(), 'admin')
+    lab.configure({})
+  },
+
   'a new Pod never serves the paths of a protective annotation without its extension': async (lab: Lab) => {
     const file = join(lab.runDir, 'extension.mjs')
     const guarded = ingress('victim', 'guarded', { 'deny-from': 'all' })

@@ -53,6 +53,7 @@ export interface ClusterStateOptions {
   readonly gatewayObjects?: GatewayObjects | undefined
   /** The `namespace/name` of the main ConfigMap, whose last version stays in the snapshot after its deletion. */
   readonly mainConfigMap: string
+  /** Also called for a ConfigMap of headers that the main one names. */
   readonly onMainConfigMapDeleted: (configMap: ConfigMap) => void
   readonly onError: (error: WatchError) => void
   /** Called when RBAC starts to allow listing IngressClasses, after forbidding it at startup. */

@@ -5,29 +5,39 @@
 import type { Informer } from '@kubewire/informer'
 import { type ConfigMap, keyOf, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 
+/** The ConfigMaps that these settings name are kept too, because their headers may replace those of a client. */
+const headerSettings = ['proxy-set-headers', 'add-headers']
+
 /**
- * Returns the informer's ConfigMaps. While the one with `key` is deleted, they include its last version. Call this
- * before anything else subscribes to the informer.
+ * Returns the informer's ConfigMaps. They include the last version of a deleted one if it has `mainKey`, or while the
+ * `headerSettings` name it. Call this before anything else subscribes to the informer.
  */
 export function withLastMainConfigMap(
   { store, changes$ }: Informer<ConfigMap>,
-  key: string,
+  mainKey: string,
   onDeleted: (configMap: ConfigMap) => void,
 ): ObjectCollection<ConfigMap> {
-  let deleted: ConfigMap | undefined
+  const deleted = new Map<string, ConfigMap>()
+  let keptKeys: readonly (string | undefined)[] = [mainKey]
   changes$.subscribe(({ type, object }) => {
-    if (keyOf(object) !== key) return
-    deleted = type === 'deleted' ? object : undefined
-    if (deleted !== undefined) onDeleted(deleted)
+    const key = keyOf(object)
+    deleted.delete(key)
+    if (key === mainKey) {
+      keptKeys = [mainKey, ...headerSettings.map((setting) => object.data?.[setting]?.trim())]
+      for (const other of deleted.keys()) if (!keptKeys.includes(other)) deleted.delete(other)
+    }
+    if (type !== 'deleted' || !keptKeys.includes(key)) return
+    deleted.set(key, object)
+    onDeleted(object)
   })
   return {
     get size() {
-      return store.size + (deleted === undefined ? 0 : 1)
+      return store.size + deleted.size
     },
-    get: (name, namespace) => store.get(name, namespace) ?? (objectKey(namespace, name) === key ? deleted : undefined),
+    get: (name, namespace) => store.get(name, namespace) ?? deleted.get(objectKey(namespace, name)),
     *[Symbol.iterator]() {
       yield* store
-      if (deleted !== undefined) yield deleted
+      yield* deleted.values()
     },
   }
 }

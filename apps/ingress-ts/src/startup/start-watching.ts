@@ -2,6 +2,7 @@
 // objects, the addresses of DNS names, and the TCP and UDP ports that nginx cannot bind (busy ports).
 
 import { isExpiredWatch } from '@kubewire/daemon-kit/internal'
+import { keyOf } from '@kubewire/kube-model'
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
 import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'
 import { watchGatewayObjects } from '../cluster/gateway-objects.ts'
@@ -42,8 +43,8 @@ export async function startWatching(
     mainConfigMap: flags.configmap,
     onMainConfigMapDeleted: (configMap) => {
       const message =
-        'the ConfigMap of --configmap was deleted; this Pod keeps its last settings, but a new Pod would start with the defaults'
-      log.warn(message, { object: `ConfigMap ${flags.configmap}` })
+        'the ConfigMap was deleted; this Pod keeps its last settings, but a new Pod would start with the defaults'
+      log.warn(message, { object: `ConfigMap ${keyOf(configMap)}` })
       const object = { ...configMap, apiVersion: 'v1', kind: 'ConfigMap' }
       events.record({ object, type: 'Warning', reason: 'ConfigMapDeleted', message })
     },
