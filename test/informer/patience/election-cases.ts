@@ -1,5 +1,7 @@
 // What can happen to a leader's requests. A fault begins with a renewal, 2 s into the renew deadline of 10 s.
 
+import type { NetworkDelays } from './slow-network.ts'
+
 /** What happens to one request. */
 export type Treatment =
   /** Passed on at once. */
@@ -25,6 +27,9 @@ export interface ElectionFault {
    * depends on the client's connections, the informer must keep the terms that client-go keeps.
    */
   readonly endsInTime: boolean | undefined
+  readonly network?: NetworkDelays
+  /** True if the server is only slow, so that a leader needs no new HTTP/2 connection. */
+  readonly keepsConnection?: true
 }
 
 const pass: Treatment = { kind: 'pass' }
@@ -39,6 +44,12 @@ const lasting = (seconds: number, treatment: Treatment): ElectionFault => ({
   treat: (_index, elapsedMs) => (elapsedMs < seconds * 1000 ? treatment : pass),
   endsInTime: seconds <= 7,
 })
+const slow = (treat: ElectionFault['treat'], network: NetworkDelays = {}): ElectionFault => ({
+  treat,
+  network,
+  endsInTime: true,
+  keepsConnection: true,
+})
 
 export const electionCases: Readonly<Record<string, ElectionFault>> = {
   'no fault': first(),
@@ -48,8 +59,14 @@ export const electionCases: Readonly<Record<string, ElectionFault>> = {
   'a read hangs after a conflict': first({ kind: 'conflict' }, ignore),
   'one connection freezes': { ...first({ kind: 'freeze' }), endsInTime: undefined },
   'one renewal arrives 4 s late': first({ kind: 'delayRequest', ms: 4000 }),
-  'every response takes 4 s': { treat: () => ({ kind: 'delayResponse', ms: 4000 }), endsInTime: true },
-  'every request arrives 4 s late': { treat: () => ({ kind: 'delayRequest', ms: 4000 }), endsInTime: true },
+  'every response takes 4 s': slow(() => ({ kind: 'delayResponse', ms: 4000 })),
+  'every request arrives 4 s late': slow(() => ({ kind: 'delayRequest', ms: 4000 })),
+  'every round trip takes 3.3 s': slow(() => pass, { roundTripMs: 3300 }),
+  'every round trip takes 3.7 s': slow(() => pass, { roundTripMs: 3700 }),
+  'responses and handshakes take 3.6 s': slow(() => ({ kind: 'delayResponse', ms: 3600 }), { handshakeMs: 3600 }),
+  'one response takes 4.5 s, and handshakes 8 s': slow(first({ kind: 'delayResponse', ms: 4500 }).treat, {
+    handshakeMs: 8000,
+  }),
   'only one response within 7 s, at its end': {
     treat: (index, elapsedMs) => (index === 0 ? { kind: 'delayResponse', ms: 7000 } : elapsedMs < 7000 ? ignore : pass),
     endsInTime: true,

@@ -15,6 +15,7 @@ import { pollUntil } from '../../harness/poll.ts'
 import { mustRun, startProgram } from '../../harness/process.ts'
 import { type ElectionFault, electionCases } from './election-cases.ts'
 import { type HttpVersion, startElectionFront } from './election-front.ts'
+import { type NetworkDelays, startSlowNetwork } from './slow-network.ts'
 
 /** The first term of a candidate. */
 interface Term {
@@ -29,6 +30,8 @@ interface Result {
   /** From the beginning of the fault. Absent if the leader kept its term. */
   readonly lostAfterMs: number | undefined
   readonly hadTwoLeaders: boolean
+  /** The connections that the leader opened during the fault. */
+  readonly newConnections: number
 }
 
 /** Long enough for the rival to take over an expired Lease. */
@@ -52,7 +55,7 @@ export async function compareElections(word: string): Promise<boolean> {
         await sleep(500 * at)
         const observe = (leader: Library, rival: Library) => observeTerm(api, version, fault, leader, rival)
         const [theirs, ours] = await Promise.all([observe(clientGo, informer), observe(informer, clientGo)])
-        const isRight = judge(fault, theirs, ours)
+        const isRight = judge(fault, version, theirs, ours)
         isOk &&= isRight
         return `| ${name}, ${version} | ${printResult(theirs)} | ${printResult(ours)} | ${isRight ? 'ok' : 'NOT OK'} |`
       })
@@ -66,8 +69,11 @@ export async function compareElections(word: string): Promise<boolean> {
   }
 }
 
-function judge({ endsInTime }: ElectionFault, theirs: Result, ours: Result): boolean {
+function judge(fault: ElectionFault, version: HttpVersion, theirs: Result, ours: Result): boolean {
+  const { endsInTime, keepsConnection } = fault
   if (theirs.hadTwoLeaders || ours.hadTwoLeaders) return false
+  // Over HTTP/1.1, each overlapping attempt needs a connection of its own.
+  if (keepsConnection && version === 'HTTP/2' && ours.newConnections > 0) return false
   if (ours.lostAfterMs === undefined) return endsInTime !== false
   const mustKeep = endsInTime ?? theirs.lostAfterMs === undefined
   return !mustKeep && ours.lostAfterMs < latestLossMs
@@ -81,21 +87,25 @@ async function observeTerm(
   startRival: Library,
 ): Promise<Result> {
   const [front, direct] = [await startElectionFront(api, version), await startElectionFront(api, version)]
+  let delays: NetworkDelays = {}
+  const entrance = fault.network ? await startSlowNetwork(front.port, () => delays) : front
   const lease = `lease-${crypto.randomUUID()}`
   const [leader, rival]: [Term, Term] = [{}, {}]
-  const stopLeader = await startLeader(trustingKubeconfig(front.url, 'admin'), lease, 'leader', leader)
+  const stopLeader = await startLeader(trustingKubeconfig(entrance.url, 'admin'), lease, 'leader', leader)
   await pollUntil(() => leader.beganMs !== undefined, true)
   const stopRival = await startRival(trustingKubeconfig(direct.url, 'admin'), lease, 'rival', rival)
   // client-go renews a new Lease at once. From then on, both renew every 2 s.
   await sleep(3000)
   const faultMs = await front.begin(fault)
+  delays = fault.network ?? {}
+  const connectionsBefore = entrance.accepted()
   await sleep(observedMs)
+  const newConnections = entrance.accepted() - connectionsBefore
   const { endedMs } = leader
   const hadTwoLeaders = rival.beganMs !== undefined && (endedMs === undefined || rival.beganMs < endedMs)
   await Promise.all([stopLeader(), stopRival()])
-  front.close()
-  direct.close()
-  return { lostAfterMs: endedMs === undefined ? undefined : endedMs - faultMs, hadTwoLeaders }
+  for (const server of new Set([entrance, front, direct])) server.close()
+  return { lostAfterMs: endedMs === undefined ? undefined : endedMs - faultMs, hadTwoLeaders, newConnections }
 }
 
 async function buildClientGo(directory: string): Promise<Library> {
@@ -127,7 +137,8 @@ function record(term: Term, isLeader: boolean): void {
   else if (term.beganMs !== undefined) term.endedMs ??= performance.now()
 }
 
-function printResult({ lostAfterMs, hadTwoLeaders }: Result): string {
+function printResult({ lostAfterMs, hadTwoLeaders, newConnections }: Result): string {
   if (hadTwoLeaders) return 'leads beside its rival'
-  return lostAfterMs === undefined ? 'keeps' : `loses after ${(lostAfterMs / 1000).toFixed(1)} s`
+  const term = lostAfterMs === undefined ? 'keeps' : `loses after ${(lostAfterMs / 1000).toFixed(1)} s`
+  return `${term}; new connections: ${newConnections}`
 }

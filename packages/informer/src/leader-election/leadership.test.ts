@@ -1,6 +1,7 @@
 import { firstValueFrom } from 'rxjs'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Cluster, ClusterRequest } from '../api/source.ts'
+import { superseded } from '../api/superseded.ts'
 import { errorOfStatus, WatchError } from '../api/watch-error.ts'
 import { type FakeClock, fakeClock, settle } from '../testing/fake-clock.ts'
 import { runAsLeader, watchLeadership } from './leadership.ts'
@@ -180,6 +181,7 @@ describe('watchLeadership', () => {
       const clock = fakeClock()
       const startMs = clock.nowMs()
       let count = 0
+      const abortReasons = new Set()
       const request = async (request) => {
         const atMs = clock.nowMs() - startMs
         const treatment = atMs < 2000 ? 0 : treat(count++, atMs)
@@ -187,13 +189,14 @@ describe('watchLeadership', () => {
         const [result] = await Promise.allSettled([treatment === 'ignored' ? undefined : cluster.request(request)])
         const delayMs = typeof treatment === 'number' ? treatment : Number.POSITIVE_INFINITY
         if (delayMs > 0) await clock.sleep(Math.min(delayMs, request.timeoutMs), request.signal)
+        if (request.signal?.aborted) abortReasons.add(request.signal.reason)
         if (request.signal?.aborted || delayMs > request.timeoutMs) throw new Error('timed out')
         return result.status === 'fulfilled' ? result.value : Promise.reject(result.reason)
       }
       const leader = candidate({ ...cluster, request }, 'one', clock)
       await settle()
       onTestFinished(leader.stop)
-      return { ...leader, clock, server, requests: () => count }
+      return { ...leader, clock, server, abortReasons, requests: () => count }
     }
 
     it.each([
@@ -219,6 +222,16 @@ describe('watchLeadership', () => {
       expect(log).toEqual(['leads one'])
       await clock.advance(1)
       expect([log, errors, requests()]).toEqual([['leads one', 'follows one'], ['INF_CONNECT'], 7])
+    })
+
+    it.each([
+      [true, 'another one succeeds', () => 3400],
+      [false, 'the deadline passes', () => 'ignored'],
+    ])('aborts an attempt as superseded (%s) if %s', async (isSuperseded, _, treat) => {
+      const { clock, abortReasons } = await leadBehind(treat)
+      await clock.advance(10_000)
+      expect([...abortReasons].map((reason) => reason === superseded)).toContain(isSuperseded)
+      expect([...abortReasons].map((reason) => reason === superseded)).not.toContain(!isSuperseded)
     })
 
     it('steps down at once if an attempt beside a hanging one finds another leader', async () => {
@@ -402,5 +415,84 @@ describe('the arguments of an election', () => {
     const { server, cluster } = leaseServer()
     await expect(runAsLeader(cluster, lease, lead)).rejects.toThrow()
     expect(server.lease?.spec.holderIdentity).toBeFalsy()
+  })
+})
+
+describe('a shutdown whose work is slow', () => {
+  /** Starts a leader and a rival, and then stops the leader, whose function returns only at `finish`. */
+  async function stopSlowLeader(options = {}) {
+    const clock = fakeClock()
+    const { server, cluster } = leaseServer()
+    const stop = new AbortController()
+    const leader = { terms: [], requests: 0, hasReturned: false }
+    const own = {
+      request: (request) => {
+        leader.requests++
+        return cluster.request(request)
+      },
+      onClose: (close) => void Object.assign(leader, { close }),
+    }
+    const lease = { name: 'l', namespace: 'n', identity: 'one', clock, signal: stop.signal, onError() {}, ...options }
+    const lead = (signal) => new Promise((finish) => Object.assign(leader, { finish }).terms.push(signal))
+    void runAsLeader(own, lease, lead).then(() => Object.assign(leader, { hasReturned: true }))
+    await settle()
+    const rival = candidate(cluster, 'two', clock)
+    onTestFinished(rival.stop)
+    await clock.advance(3000)
+    stop.abort()
+    return { clock, server, leader, rival }
+  }
+
+  it.each([
+    [true, 2000],
+    [false, 18_000],
+  ])('renews until the function returns, with releaseOnAbort %s', async (releaseOnAbort, handOverMs) => {
+    const { clock, leader, rival } = await stopSlowLeader({ releaseOnAbort })
+    expect(leader.terms[0].aborted).toBe(true)
+    await clock.advance(60_000)
+    expect([rival.log, leader.hasReturned]).toEqual([['follows one'], false])
+    leader.finish()
+    await settle()
+    expect(leader.hasReturned).toBe(true)
+    await clock.advance(handOverMs)
+    expect([rival.log, leader.terms.length]).toEqual([['follows one', 'leads two'], 1])
+  })
+
+  it.each([5000, 11_000])('does not run the function again after an outage of %i ms', async (outageMs) => {
+    const { clock, server, leader, rival } = await stopSlowLeader()
+    rival.stop()
+    server.isDown = true
+    await clock.advance(outageMs)
+    server.isDown = false
+    await clock.advance(30_000)
+    leader.finish()
+    await clock.advance(30_000)
+    expect([leader.terms.length, leader.hasReturned]).toEqual([1, true])
+  })
+
+  it('returns with the function while renewals fail', async () => {
+    const { clock, server, leader } = await stopSlowLeader()
+    server.isDown = true
+    await clock.advance(4000)
+    leader.finish()
+    await settle()
+    expect(leader.hasReturned).toBe(true)
+  })
+
+  it('stops renewing when the cluster is closed', async () => {
+    const { clock, leader, rival } = await stopSlowLeader()
+    await clock.advance(20_000)
+    leader.close()
+    const { requests } = leader
+    await clock.advance(20_000)
+    expect([leader.requests, rival.log.at(-1)]).toEqual([requests, 'leads two'])
+  })
+
+  it('hands over at once if the cluster is closed right after the signal', async () => {
+    const { clock, leader, rival } = await stopSlowLeader()
+    leader.close()
+    leader.finish()
+    await clock.advance(2000)
+    expect(rival.log.at(-1)).toBe('leads two')
   })
 })

@@ -98,7 +98,8 @@ export function watchLeadership(cluster: Cluster, options: LeaseOptions): Observ
  * `lease.signal` aborts, and `lead` must then return. After a loss, the candidate tries to acquire the Lease again.
  *
  * Resolves when `lease.signal` aborts, the cluster closes, or `lead` returns while still leading. Rejects if `lead`
- * rejects. The Lease is released only after `lead` has returned, and not if the cluster is closed.
+ * rejects. The Lease is renewed until `lead` has returned, and is then released. Closing the cluster ends the renewals
+ * at once, and leaves the Lease to expire unless `lease.signal` has already aborted.
  */
 export async function runAsLeader(
   cluster: Cluster,
@@ -108,14 +109,18 @@ export async function runAsLeader(
   const election = resolveElectionSettings(lease)
   if (typeof lead !== 'function') throw new Error('expected a function to run as the leader')
   const lifetime = new AbortController()
-  const stop = (): void => lifetime.abort()
-  if (lease.signal.aborted) stop()
-  const stopListening = onAbort(lease.signal, stop)
-  const unregister = cluster.onClose?.(() => lifetime.abort(clusterClosed))
   // `async` turns a synchronous exception into a rejection, after which the Lease is released.
-  const terms = createTermRunner(async (signal) => lead(signal), stop)
-  // On shutdown, notify `lead` at once. `runElection` then awaits `terms.end`, and only afterwards releases the Lease.
-  lifetime.signal.addEventListener('abort', terms.abort)
+  const terms = createTermRunner(
+    async (signal) => lead(signal),
+    () => lifetime.abort(),
+  )
+  if (lease.signal.aborted) terms.stop()
+  const stopListening = onAbort(lease.signal, terms.stop)
+  const unregister = cluster.onClose?.(() => {
+    // A shutdown that has already begun still releases the Lease.
+    lifetime.abort(lease.signal.aborted ? undefined : clusterClosed)
+    terms.stop()
+  })
   try {
     await runElection(cluster, election, lifetime.signal, terms.onLeadershipChange, terms.end)
   } finally {
@@ -129,44 +134,45 @@ export async function runAsLeader(
 interface TermRunner {
   /** Begins a term when leadership is gained, and ends it when leadership is lost. */
   onLeadershipChange(leadership: Leadership): Promise<void>
-  /** Aborts the signal of the current term, if any. */
-  abort(): void
-  /** Like `abort`, but also waits until `lead` has returned. */
+  /** Aborts the signal of the current term, if any, and stops the election once `lead` has returned. */
+  stop(): void
+  /** Aborts the signal of the current term, if any, and waits until `lead` has returned. */
   end(): Promise<void>
   /** Throws the first rejection of `lead`, if any. */
   throwIfFailed(): void
 }
 
 function createTermRunner(lead: (signal: AbortSignal) => Promise<void>, stopElection: () => void): TermRunner {
-  let term: { readonly controller: AbortController; readonly ended: Promise<void> } | undefined
+  // Set while `lead` runs.
+  let term: AbortController | undefined
+  let ended = Promise.resolve()
+  let isStopping = false
   // The first rejection of `lead`. It is wrapped, because the rejected value may be `undefined`.
   let failure: { readonly error: unknown } | undefined
-  const begin = (): void => {
-    const controller = new AbortController()
-    const ended = lead(controller.signal).then(
-      () => {
-        // If `lead` returns without having been aborted, its job is done and the election ends.
-        if (!controller.signal.aborted) stopElection()
-      },
-      (error: unknown) => {
-        failure ??= { error }
-        stopElection()
-      },
-    )
-    term = { controller, ended }
-  }
-  const abort = (): void => term?.controller.abort()
-  const end = async (): Promise<void> => {
-    abort()
-    await term?.ended
+  const runTerm = async (): Promise<void> => {
+    term = new AbortController()
+    const { signal } = term
+    await lead(signal).catch((error: unknown) => {
+      failure ??= { error }
+    })
     term = undefined
+    // If `lead` returns without having been aborted, its job is done and the election ends.
+    if (isStopping || failure !== undefined || !signal.aborted) stopElection()
+  }
+  const end = (): Promise<void> => {
+    term?.abort()
+    return ended
   }
   return {
     onLeadershipChange: async ({ isLeader }) => {
-      if (isLeader && term === undefined) begin()
-      else if (!isLeader && term !== undefined) await end()
+      if (!isLeader) await end()
+      else if (term === undefined) ended = runTerm()
     },
-    abort,
+    stop: () => {
+      isStopping = true
+      if (term === undefined) stopElection()
+      else term.abort()
+    },
     end,
     throwIfFailed: () => {
       if (failure !== undefined) throw failure.error

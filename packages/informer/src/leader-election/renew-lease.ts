@@ -2,6 +2,7 @@
 // it, and the first to succeed counts. Each write names the Lease's resourceVersion, so attempts cannot undo each other.
 
 import type { Cluster } from '../api/source.ts'
+import { superseded } from '../api/superseded.ts'
 import { WatchError } from '../api/watch-error.ts'
 import { onAbort } from '../on-abort.ts'
 import { holdsLease, type LeaseState } from './lease-machine.ts'
@@ -38,7 +39,9 @@ export async function renewLease(
       // Attempts become more frequent towards the deadline, so that a late recovery of the server is not missed.
       const pauseMs = isWorthTrying ? Math.min(election.retryPeriodMs, leftMs / 2) : leftMs
       const result = await Promise.race([decisive, clock.sleep(pauseMs, attempts.signal)])
-      if (result !== undefined) return result
+      if (result === undefined) continue
+      attempts.abort(superseded)
+      return result
     }
     if (pendingCount > 0 && !signal.aborted) election.onError(noResponseError(election))
     return { state, isLeaderKnown: false }

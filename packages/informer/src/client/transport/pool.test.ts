@@ -1,6 +1,7 @@
 import { getEventListeners, once } from 'node:events'
 import { PassThrough } from 'node:stream'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { superseded } from '../../api/superseded.ts'
 import { connectionError } from './connection.ts'
 import { HttpConnectionPool } from './pool.ts'
 
@@ -88,13 +89,31 @@ it('rejects an already aborted request although a connection is open', async () 
 })
 
 it.each([
-  [true, 'open'],
-  [false, 'retired'],
-])('after an aborted response, a connection with isMultiplexed %s is %s', async (isMultiplexed, state) => {
+  ['a timeout', 'retired', new DOMException('the request timed out', 'TimeoutError')],
+  ['no reason', 'retired', undefined],
+  ['the success of another request', 'open', superseded],
+])('after an abort for %s, a connection that was silent for 3 s is %s', async (_, state, reason) => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0)
+  onTestFinished(() => now.mockRestore())
+  const { pool, states } = poolOf({ send: ({ signal }) => once(signal, 'abort') })
+  const stop = new AbortController()
+  const sent = pool.send(get(stop.signal))
+  await new Promise(setImmediate)
+  now.mockReturnValue(3000)
+  stop.abort(reason)
+  await sent
+  expect(states).toEqual([state])
+})
+
+it.each([
+  [true, 'open', undefined],
+  [false, 'retired', undefined],
+  [false, 'open', superseded],
+])('after an aborted response, isMultiplexed %s leaves a connection %s (%s)', async (isMultiplexed, state, reason) => {
   const { pool, states } = poolOf({ isMultiplexed })
   const stop = new AbortController()
   const { body } = await pool.send(get(stop.signal))
-  stop.abort()
+  stop.abort(reason)
   await once(body.destroy(), 'close')
   expect([states, getEventListeners(stop.signal, 'abort')]).toEqual([[state], []])
 })

@@ -1,6 +1,7 @@
 // The connection pool for one server, used by transport.ts. With HTTP/2 it keeps one connection, and opens another only
 // if that is full or closing. With HTTP/1.1 it needs one connection for each open request.
 
+import { superseded } from '../../api/superseded.ts'
 import { abortError, runCancellable } from './cancellable.ts'
 import { connectionError, errorCode, type HttpConnection, type WireRequest, type WireResponse } from './connection.ts'
 import type { Dial } from './dial.ts'
@@ -88,7 +89,7 @@ export class HttpConnectionPool {
     const { signal } = request
     if (signal.aborted) throw abortError()
     const closeReusableIfLate = (): void => {
-      if (performance.now() - sentAtMs >= assumeStuckAfterMs) this.#closeReusableWhenIdle()
+      if (performance.now() - sentAtMs >= assumeStuckAfterMs) this.#closeReusableAfterAbort(signal)
     }
     signal.addEventListener('abort', closeReusableIfLate)
     try {
@@ -107,16 +108,17 @@ export class HttpConnectionPool {
    * read closes them, however soon it comes.
    */
   #closeReusableIfBodyAborted(response: WireResponse, signal: AbortSignal): void {
-    const onAbort = (): void => this.#closeReusableWhenIdle()
+    const onAbort = (): void => this.#closeReusableAfterAbort(signal)
     signal.addEventListener('abort', onAbort)
     response.body.once('close', () => signal.removeEventListener('abort', onAbort))
   }
 
   /**
-   * Makes the next request open a new connection. Called after an abort, which may mean that the caller timed out.
+   * Makes the next request open a new connection. An abort may mean that the caller timed out.
    * Whatever made that request hang, such as a stuck load balancer, may affect every reusable connection.
    */
-  #closeReusableWhenIdle(): void {
+  #closeReusableAfterAbort({ reason }: AbortSignal): void {
+    if (reason === superseded) return
     for (const connection of this.#connections) if (connection.canSend()) connection.closeWhenIdle()
   }
 
