@@ -54,6 +54,8 @@ export type WatchFrame<T> =
        * namespace, uid and resourceVersion.
        */
       readonly isHidden?: true
+      /** The server's event for the hidden object was `MODIFIED`, not `ADDED`. */
+      readonly isModified?: true
     }
   /** `isInitialEventsEnd` marks the bookmark that follows the existing objects, in a watch with `sendInitialEvents`. */
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string; readonly isInitialEventsEnd: boolean }

@@ -228,7 +228,7 @@ class ListWatchLoop<T extends KubeObject> implements RunningWatch {
     const timeSlice = createTimeSlice(this.#clock)
     for await (const frame of frames) {
       if (signal.aborted) return
-      if (this.#isInitialObject(frame)) this.#emitInitialObject(frame.object)
+      if (this.#isInitialObject(frame)) this.#emitInitialObject(frame)
       else this.#dispatch({ kind: 'frame', frame, landmark: this.#landmark })
       if (timeSlice.isOver()) await timeSlice.pause()
     }
@@ -240,17 +240,18 @@ class ListWatchLoop<T extends KubeObject> implements RunningWatch {
     return this.#state.phase === 'streaming' && (frame.type === 'ADDED' || frame.type === 'MODIFIED')
   }
 
-  // Emits an event of a streamed list directly, since it needs no decision. One event per `keepAliveIntervalMs` goes
-  // through the state machine, to show that the connection is alive.
-  #emitInitialObject(object: T): void {
+  // Emits an ADDED event of a streamed list directly, since it needs no decision. One event per `keepAliveIntervalMs`
+  // goes through the state machine, to show that the connection is alive.
+  #emitInitialObject(frame: Extract<WatchFrame<T>, { readonly type: 'ADDED' | 'MODIFIED' }>): void {
+    const { type, object } = frame
     this.#landmark = advanceLandmark(this.#landmark, object)
     const nowMs = this.#clock.nowMs()
-    if (nowMs - this.#lastKeepAliveAtMs < keepAliveIntervalMs) {
+    if (type === 'ADDED' && nowMs - this.#lastKeepAliveAtMs < keepAliveIntervalMs) {
       this.#handlers.onEvent({ type: 'initApply', object })
       return
     }
     this.#lastKeepAliveAtMs = nowMs
-    this.#dispatch({ kind: 'frame', frame: { type: 'ADDED', object }, landmark: this.#landmark })
+    this.#dispatch({ kind: 'frame', frame, landmark: this.#landmark })
   }
 
   #track(work: Promise<void>): void {

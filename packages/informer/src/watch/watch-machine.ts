@@ -153,9 +153,8 @@ function recordActivity(
     failedResumes: 0,
     hasWaited: false,
   }
-  return state.phase === 'streaming'
-    ? { ...alive, deadlineMs: nowMs + streamedListIdleTimeoutMs(context) }
-    : withWatchDeadline(alive, context)
+  if (state.phase !== 'streaming') return withWatchDeadline(alive, context)
+  return connection.isEndOverdue ? alive : { ...alive, deadlineMs: nowMs + streamedListIdleTimeoutMs(context) }
 }
 
 function onPageRead<T>(
@@ -232,13 +231,23 @@ function onFrame<T>(
   // A bookmark during a streamed list does not show that the server sends periodic ones.
   const isPeriodicBookmark = phase === 'watching' && frame.type === 'BOOKMARK'
   const active = recordActivity(state, connection, isPeriodicBookmark, context)
-  if (phase === 'streaming') return onStreamedListFrame(active, frame, landmark, context)
+  if (phase === 'streaming') return onStreamedListFrame(recordOverdueEnd(active, frame), frame, landmark, context)
   if (active.awaitedDeletion === undefined) return onWatchFrame(active, frame)
   return onFrameAwaitingDeletion(active, frame, active.awaitedDeletion, context)
 }
 
 /** A frame that does not end the watch. `INVALID` is one that could not be read, and is reported and skipped. */
 type NonErrorFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>
+
+// The end bookmark normally precedes every change and every other bookmark. A server that omits it sends changes until
+// the watch times out, so they must not count as progress of the list.
+function recordOverdueEnd<T>(state: WatchState, frame: NonErrorFrame<T>): WatchState {
+  const { connection } = state
+  const isHiddenAddition = frame.type === 'DELETED' && frame.isHidden && !frame.isModified
+  const mayBeInitialObject = frame.type === 'ADDED' || frame.type === 'INVALID' || isHiddenAddition
+  if (mayBeInitialObject || !connection || connection.isEndOverdue) return state
+  return { ...state, connection: { ...connection, isEndOverdue: true } }
+}
 
 /** Handles a frame of a streamed list. `landmark` is the most recently changed object of that list so far. */
 function onStreamedListFrame<T>(

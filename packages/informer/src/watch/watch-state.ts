@@ -32,6 +32,8 @@ export interface WatchConnection {
   readonly lastFrameAtMs: number | undefined
   /** True once a bookmark has arrived after the initial events. Only then is a silent watch reported as an error. */
   readonly hasBookmark: boolean
+  /** True once a streamed list has sent anything but an initial object. No frame postpones its deadline after that. */
+  readonly isEndOverdue?: boolean
 }
 
 /** The state of an ordinary (not streamed) list in progress. */

@@ -106,8 +106,9 @@ function appendTransformedFrames<T extends KubeObject>(
   }
   // The transform filtered the object out or threw. The consumer may have cached an earlier version, so send a deletion
   // with just the identifying metadata. `isHidden` says that the object still exists in the cluster.
-  if (type === 'DELETED') frames.push({ type, object: identityOf<T>(raw) })
-  else frames.push({ type: 'DELETED', object: identityOf<T>(raw), isHidden: true })
+  const deletion = { type: 'DELETED', object: identityOf<T>(raw) } as const
+  if (type === 'DELETED') frames.push(deletion)
+  else frames.push({ ...deletion, isHidden: true, ...(type === 'MODIFIED' ? { isModified: true } : {}) })
 }
 
 function invalidFrame(message: string): { readonly type: 'INVALID'; readonly error: WatchError } {
