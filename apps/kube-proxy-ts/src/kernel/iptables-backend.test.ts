@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { buildRuleset, printSaveRule, proxyOptions } from '@kubewire/iptables-gen'
+import { buildRuleset, emptyRuleset, planRestore, printSaveRule, proxyOptions } from '@kubewire/iptables-gen'
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, vi } from 'vitest'
@@ -82,13 +82,27 @@ it('writes only the difference if the read of a routine full sync is abandoned, 
   expect(await sync(1, true)).toContain('10.244.1.0')
 })
 
-it('rewrites a table whose read is abandoned in fewer transactions than it fills a listed one', async () => {
-  const [listed, unlisted] = [start(), start()]
-  unlisted.iptables.save.mockRejectedValue(new AbandonedReadError('restarted'))
-  await listed.sync(800, true)
-  await unlisted.sync(800, true)
-  expect([listed, unlisted].map(({ iptables }) => iptables.restore.mock.calls.length)).toEqual([2, 1])
-})
+it.each([
+  { services: 20, endpoints: 250, idle: 0, batchRules: 2000 },
+  { services: 300, endpoints: 12, idle: 5000, batchRules: 2000 },
+  { services: 2500, endpoints: 2, idle: 0, batchRules: 5000 },
+  { services: 6000, endpoints: 1, idle: 0, batchRules: 10_000 },
+])(
+  'rewrites $services Services of $endpoints endpoints, and $idle of none, in transactions of $batchRules rules',
+  async ({ services, endpoints, idle, batchRules }) => {
+    const { iptables, backend } = start()
+    iptables.save.mockRejectedValue(new AbandonedReadError('restarted'))
+    const addresses = Array.from({ length: endpoints }, (_, at) => `10.244.1.${at}`)
+    const objects = Array.from({ length: services + idle }, (_, at) => [
+      service(`shop/s${at}`, { clusterIP: `10.96.${at >> 8}.${at & 255}` }),
+      endpointSlice(`shop/s${at}`, at < services ? addresses : []),
+    ])
+    const built = buildRuleset(snapshotOf(objects.flat()), proxyOptions({ family: 4, nodeName: 'edge' }))
+    await backend.apply(built, undefined, true)
+    const steps = planRestore(emptyRuleset(4), built.ruleset, { backend: 'nft', batchRules })
+    expect(iptables.restore).toHaveBeenCalledTimes(steps.length)
+  },
+)
 
 it('adds its rule to an existing KUBE-FIREWALL without flushing it, if the table cannot be read', async () => {
   const { iptables, sync } = start()

@@ -5,7 +5,7 @@
 // `apply`. Between syncs, `audit` checks whether another program has changed the rules, and describes the first
 // difference it finds.
 
-import { planRestore, printStepParts, type RestoreStep, type Ruleset } from '@kubewire/iptables-gen'
+import { type BuiltRuleset, planRestore, printStepParts, type RestoreStep, type Ruleset } from '@kubewire/iptables-gen'
 import { separateChainDeletion } from '@kubewire/iptables-gen/internal'
 import { messageOf } from '@kubewire/kube-model/internal'
 import { createCommandQueue } from './command-queue.ts'
@@ -39,10 +39,6 @@ const rulesPerChunk = 500
 // Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
 const maxSmallTransactionLength = 65_536
 
-// If nat cannot be listed, a full sync rewrites chains that may be in use, and the kernel then validates the whole table
-// for each transaction. So it uses fewer of them. A much larger one might never fit between two foreign commits.
-const rewriteBatchRules = 10_000
-
 /** Creates the backend. Its first `apply` reads the installed rules from the kernel. */
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
   // The rules in the kernel. They are unknown before the first sync, during a restore, and after a failed one.
@@ -67,14 +63,15 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       family: `IPv${options.family}`,
       err: messageOf(error),
     })
-  const install = async (ruleset: Ruleset, isFullSync: boolean, isRoutine: boolean): Promise<WrittenRuleCounts> => {
+  const install = async (built: BuiltRuleset, isFullSync: boolean, isRoutine: boolean): Promise<WrittenRuleCounts> => {
+    const { ruleset } = built
     const { epoch, toRuleset } = await (prefetchedRules ?? loadInstalledRules(isFullSync))
     prefetchedRules = undefined
     const before = await toRuleset(isRoutine ? installed : undefined)
     // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
     installed = undefined
     // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
-    const batching = isFullSync && reader.mayHaveUnknownChains() ? { batchRules: rewriteBatchRules } : {}
+    const batching = isFullSync && reader.mayHaveUnknownChains() ? { batchRules: rewriteBatchRules(built) } : {}
     const plan = planRestore(before, ruleset, { backend: options.variant, ...batching })
     const { steps, deletion } = reader.mayHaveUnknownChains()
       ? separateChainDeletion(plan)
@@ -94,8 +91,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
     prefetchInstalledRules(isFullSync) {
       prefetchedRules = loadInstalledRules(isFullSync)
     },
-    apply: (built, _options, isFullSync, isRoutine = false) =>
-      enqueue(() => install(built.ruleset, isFullSync, isRoutine)),
+    apply: (built, _options, isFullSync, isRoutine = false) => enqueue(() => install(built, isFullSync, isRoutine)),
     async audit() {
       // With iptables-nft, a sync would restart the read.
       const check = options.variant === 'nft' ? enqueue(reader.hasNatBecomeReadable) : reader.hasNatBecomeReadable()
@@ -103,6 +99,17 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       return runAuditTurn()
     },
   }
+}
+
+/**
+ * Returns the size of the transactions that rewrite an unlisted nat table. The kernel validates the whole table for
+ * each, so larger ones are faster. But iptables-restore must look up all chains of a transaction between two foreign
+ * commits. The one that fills KUBE-SERVICES names a chain for each Service port, and no other may name more. A batch
+ * has fewer than half as many chains as rules.
+ */
+function rewriteBatchRules({ ports }: BuiltRuleset): number {
+  const dispatchedChains = ports.filter(({ endpoints }) => endpoints.hasInternal).length
+  return Math.min(10_000, Math.max(2000, 2 * dispatchedChains))
 }
 
 /** Runs one iptables-restore transaction per step, in order, and returns the number of rules written per table. */
