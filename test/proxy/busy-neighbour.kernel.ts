@@ -120,6 +120,18 @@ describe.skipIf(whyNoProxy() !== undefined)('beside constant nftables commits', 
     await eventually(node.rules).not.toContain(unused)
   })
 
+  it('leaves IPVS mode for iptables mode, and counts no failure', async () => {
+    const node = await createNode()
+    await node.sh(`ip link add kube-ipvs0 type veth peer name other-end; ipset create KUBE-LOAD-BALANCER hash:ip,port
+      iptables-nft -t nat -N KUBE-LOAD-BALANCER
+      iptables-nft -t nat -A KUBE-LOAD-BALANCER -m set --match-set KUBE-LOAD-BALANCER dst,dst -j RETURN`)
+    node.startNeighbour()
+    const daemon = await node.start('iptables')
+    await eventually(() => node.sh('ipset list -name')).toBe('')
+    expect(await node.rules()).not.toContain('KUBE-LOAD-BALANCER')
+    expect(await node.sh('curl -s 127.0.0.1:10249/metrics'), daemon.output()).toMatch(/removal_failures_total 0$/m)
+  })
+
   it('starts without koffi', async () => {
     const node = await createNode()
     node.startNeighbour()

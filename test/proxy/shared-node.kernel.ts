@@ -48,15 +48,19 @@ async function startAfter(script: string, ...flags: string[]) {
 
 const ipvsMode = `ip link add kube-ipvs0 type veth peer name other-end
 ipset create KUBE-CLUSTER-IP hash:ip,port
+ipset create KUBE-NODE-PORT-TCP bitmap:port range 0-65535
 ipset create bystander hash:ip
 iptables-restore <<END
 *nat
 :KUBE-SERVICES -
 :KUBE-MARK-MASQ -
 :KUBE-LOAD-BALANCER -
+:KUBE-NODE-PORT -
 :CNI-HOSTPORT -
 -A PREROUTING -m comment --comment "kubernetes service portals" -j KUBE-SERVICES
 -A KUBE-SERVICES -m set --match-set KUBE-CLUSTER-IP dst,dst -j KUBE-LOAD-BALANCER
+-A KUBE-SERVICES -j KUBE-NODE-PORT
+-A KUBE-NODE-PORT -p tcp -m set --match-set KUBE-NODE-PORT-TCP dst -j KUBE-MARK-MASQ
 -A KUBE-LOAD-BALANCER -j KUBE-MARK-MASQ
 -A KUBE-MARK-MASQ -j MARK --or-mark 0x4000
 -A CNI-HOSTPORT -j KUBE-MARK-MASQ
@@ -120,6 +124,30 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts on a shared node', () => {
       if (flag === '--cleanup') expect((await daemon.ended).exitCode).toBe(0)
     },
   )
+
+  it.each(['--cleanup', '--proxy-mode=nftables', '--proxy-mode=iptables'])(
+    'removes what IPVS mode left in an unreadable nat table with %s',
+    async (flag) => {
+      const native = "nft 'add chain ip nat vpn; add rule ip nat vpn meta skuid 7 masquerade'"
+      const { sh, eventually } = await startAfter(`${ipvsMode}\n${native}`, flag, '--iptables-sync-period=1s')
+      await eventually('ipset list -name').toBe('bystander\n')
+      const left = await sh('nft list table ip nat')
+      expect(left).not.toMatch(/LOAD-BALANCER|NODE-PORT/)
+      expect(left).toMatch(/chain KUBE-MARK-MASQ \{\s+counter.*skuid 7/s)
+    },
+  )
+
+  it("removes an ipset of IPVS mode once another program's rule no longer uses it, and counts no failure", async () => {
+    const rule = 'FORWARD -m set --match-set KUBE-CLUSTER-IP dst,dst -j ACCEPT'
+    const flags = ['--proxy-mode=iptables', '--iptables-sync-period=1s']
+    const { sh, daemon, eventually } = await startAfter(`${ipvsMode}\niptables -A ${rule}`, ...flags)
+    await eventually('ipset list -name').toBe('KUBE-CLUSTER-IP\nbystander\n')
+    expect(await sh('ip link')).not.toContain('kube-ipvs0')
+    await sh(`sleep 2; iptables -D ${rule}`)
+    await eventually('ipset list -name').toBe('bystander\n')
+    expect(await sh('curl -s 127.0.0.1:10249/metrics')).toMatch(/^kubewire_proxy_leftover_removal_failures_total 0$/m)
+    expect(daemon.output()).toMatch(/^W.*KUBE-CLUSTER-IP/m)
+  })
 
   it('removes the chains of old versions, and syncs although another program jumps to a stale chain', async () => {
     const { sh, daemon, eventually } = await startAfter(oldKubeProxy, '--proxy-mode=iptables')

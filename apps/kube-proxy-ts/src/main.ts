@@ -21,7 +21,7 @@ import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
 import { mayLeaveActiveRules, toCleanupFailures } from './kernel/cleanup-table.ts'
 import { createCommitMonitor } from './kernel/commit-monitor.ts'
-import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
+import { createIpvsCleanup } from './kernel/ipvs-cleanup.ts'
 import { openNftNetlink } from './kernel/nft-netlink.ts'
 import { writeSysctls } from './kernel/platform.ts'
 import { routeLocalnetSysctl, writeSysctl } from './kernel/sysctls.ts'
@@ -101,7 +101,7 @@ async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<num
   // Whatever could not be removed, with the reason. `toCleanupFailures` turns an exception into such an entry.
   const failures = [
     ...(await cleanUpEverything({ monitor, netlink: openNftNetlink(monitor) }).catch(toCleanupFailures)),
-    ...(await cleanUpIpvs(configuration)),
+    ...(await createIpvsCleanup(configuration)()),
   ]
   for (const { reason, isUnreferenced } of failures)
     if (isUnreferenced) log.warn('Removed the jumps, but not the unused KUBE- chains', { err: reason })

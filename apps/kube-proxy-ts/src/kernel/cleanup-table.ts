@@ -17,6 +17,8 @@ export interface CleanupFailure {
   readonly isAbandoned?: boolean
   /** True if the process may not read an iptables-legacy table. Whether that has old rules is unknown. */
   readonly isDenied?: boolean
+  /** True for an ipset that a rule still uses. It can be removed once that rule is gone. */
+  readonly isInUse?: boolean
 }
 
 /** Receives the listing of rules that are about to be removed. It is empty if they could not be listed. */
@@ -94,15 +96,21 @@ async function cleanUpUnreadable(
   await deleteJumps(cleanup)
   const tableDescription = `table ${table} of iptables-${variant} (IPv${iptables.family})`
   const unreferencedFailure = [{ reason: `${tableDescription} cannot be read: ${reason}`, isUnreferenced: true }]
-  // The nat table has per-Service chains, whose names are unknown without a listing. The chains of other tables have
-  // fixed names and can be deleted.
-  if (table === 'nat') return unreferencedFailure
+  // In nat, iptables mode has per-Service chains, whose names are unknown without a listing. Its other chains stay too,
+  // so that a later attempt notices them. All other chains have fixed names and can be deleted.
+  const deletedScope = table === 'nat' ? 'obsolete' : scope
   // Build a minimal listing that declares these chains, and plan their removal from it.
-  const declarations = chains.map((chain) => `:${chain} - [0:0]\n`).join('')
-  return iptables.restore([planCleanup(`*${table}\n${declarations}`, scope)]).then(
-    () => [],
-    () => unreferencedFailure,
-  )
+  const declarations = `*${table}\n${chains.map((chain) => `:${chain} - [0:0]\n`).join('')}`
+  const plan = planCleanup(declarations, deletedScope)
+  if (plan === '') return unreferencedFailure
+  try {
+    // Declaring the chains flushes them. That releases the ipsets of IPVS mode even if a chain cannot be deleted.
+    await iptables.restore([`${declarations}COMMIT\n`])
+    await iptables.restore([plan])
+    return deletedScope === scope ? [] : unreferencedFailure
+  } catch {
+    return unreferencedFailure
+  }
 }
 
 // A jump rule may have duplicates, and each `iptables -D` deletes only one. This bounds the loop.

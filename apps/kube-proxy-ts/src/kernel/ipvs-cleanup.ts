@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { runCommand } from '@kubewire/daemon-kit'
 import { planIpSetCleanup, planIpvsCleanup } from '@kubewire/iptables-gen'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { CleanupFailure } from './cleanup-table.ts'
 
 const ipvsInterface = 'kube-ipvs0'
@@ -16,25 +17,40 @@ export function hasIpvsInterface(): boolean {
 }
 
 /**
- * Removes the IPVS state, and resolves to what could not be removed. Does nothing without `kube-ipvs0`, because any
- * virtual servers then belong to another program.
+ * Returns a function that removes the IPVS state, and resolves to what could not be removed. It does nothing unless it
+ * has found `kube-ipvs0`, because any virtual servers and ipsets then belong to another program.
  */
-export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<readonly CleanupFailure[]> {
+export function createIpvsCleanup({ values }: ProxyConfiguration): () => Promise<readonly CleanupFailure[]> {
   // Virtual servers in these CIDRs are kept.
   const excludedCidrs = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
-  try {
-    if (!hasIpvsInterface()) return []
-    if (existsSync('/proc/net/ip_vs')) {
-      const virtualServers = await run('ipvsadm', ['--save', '-n'])
-      await run('ipvsadm', ['--restore'], planIpvsCleanup(virtualServers, excludedCidrs))
+  let hasFoundInterface = false
+  return async () => {
+    try {
+      if (hasIpvsInterface()) {
+        hasFoundInterface = true
+        if (existsSync('/proc/net/ip_vs')) {
+          const virtualServers = await run('ipvsadm', ['--save', '-n'])
+          await run('ipvsadm', ['--restore'], planIpvsCleanup(virtualServers, excludedCidrs))
+        }
+        await run('ip', ['link', 'delete', ipvsInterface])
+      }
+      return hasFoundInterface ? await destroyIpSets() : []
+    } catch (error) {
+      return [{ reason: `IPVS mode: ${messageOf(error)}` }]
     }
-    await run('ip', ['link', 'delete', ipvsInterface])
-    const setNames = await run('ipset', ['list', '-name'])
-    await run('ipset', ['restore'], planIpSetCleanup(setNames))
-    return []
-  } catch (error) {
-    return [{ reason: `IPVS mode: ${error instanceof Error ? error.message : String(error)}` }]
   }
+}
+
+// `ipset restore` stops at its first error, so each set gets a run of its own.
+async function destroyIpSets(): Promise<readonly CleanupFailure[]> {
+  const failures: CleanupFailure[] = []
+  for (const command of planIpSetCleanup(await run('ipset', ['list', '-name'])).match(/.+/g) ?? [])
+    await run('ipset', ['restore'], `${command}\n`).catch((error: unknown) => {
+      // ipset exits with 1 for every error of the kernel.
+      const isInUse = messageOf(error).includes('in use by a kernel component')
+      failures.push({ reason: `IPVS mode: ${command}: ${messageOf(error)}`, isInUse })
+    })
+  return failures
 }
 
 async function run(program: string, args: readonly string[], input?: string): Promise<string> {

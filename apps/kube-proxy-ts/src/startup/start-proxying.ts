@@ -5,7 +5,7 @@ import { zoneOf } from '../cluster/node.ts'
 import type { WatchedObjects } from '../cluster/watch-objects.ts'
 import { cleanUpNftables, type NftablesAccess } from '../kernel/cleanup.ts'
 import { noCommitMonitor } from '../kernel/commit-monitor.ts'
-import { cleanUpIpvs } from '../kernel/ipvs-cleanup.ts'
+import { createIpvsCleanup } from '../kernel/ipvs-cleanup.ts'
 import { createNfacct } from '../kernel/nfacct.ts'
 import type { UsableFamily } from '../kernel/platform.ts'
 import { registerPacketCounters } from '../metrics/metrics.ts'
@@ -90,12 +90,13 @@ function scheduleNodeCleanup(
 ): void {
   const { monitor = noCommitMonitor } = access
   const servesIpv6 = runningFamilies.some(({ family }) => family === 6)
+  const cleanUpIpvs = createIpvsCleanup(context.options.configuration)
   const removal = createLeftoverRemoval(async () => {
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
     const nftablesFailures = servesIpv6
       ? []
       : await monitor.sync(() => cleanUpNftables(6, undefined, access), 'cleanup')
-    return [...nftablesFailures, ...(await cleanUpIpvs(context.options.configuration))]
+    return [...nftablesFailures, ...(await cleanUpIpvs())]
   }, context)
   void Promise.all(runningFamilies.map(({ oldRulesInactive }) => oldRulesInactive)).then(removal.start)
 }

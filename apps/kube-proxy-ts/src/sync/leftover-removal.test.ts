@@ -58,6 +58,17 @@ it.each([
   expect([remove, warn, inc].map(({ mock }) => mock.calls.length)).toEqual([attempts, 1, Math.min(attempts, 3)])
 })
 
+it.each([
+  ['alone', [], 0],
+  ['beside a failure', [{ reason: 'the lock is held' }], 3],
+])('retries an ipset that is in use %s, and counts only other failures', async (_name, others, count) => {
+  const { remove, inc, warn, sync } = proxy()
+  for (let i = 0; i < 3; i++) remove.mockResolvedValueOnce([{ reason: 'KUBE-CLUSTER-IP', isInUse: true }, ...others])
+  await sync()
+  await vi.waitUntil(() => remove.mock.calls.length === 4)
+  expect([warn, inc].map(({ mock }) => mock.calls.length)).toEqual([1, count])
+})
+
 it('removes nothing during a shutdown', async () => {
   const { remove, sync } = proxy(AbortSignal.abort())
   await sync()

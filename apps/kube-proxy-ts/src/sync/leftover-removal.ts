@@ -19,6 +19,7 @@ const activeMessage = 'Failed to remove the leftovers of another proxy mode; ret
 const unreferencedMessage =
   'Removed the jumps of another proxy mode, but not its unused KUBE- chains; the next start tries again'
 const abandonedMessage = 'Deactivated the rules of another proxy mode, but did not remove its unused chains; retrying'
+const inUseMessage = 'A rule still uses an ipset of IPVS mode; retrying in each sync period'
 const deniedMessage = 'Not permitted to look for the leftovers of another proxy mode; the next start tries again'
 
 /** Unused chains do no harm, whereas each abandoned read takes seconds of CPU time. */
@@ -26,7 +27,7 @@ const periodsAfterAbandonedRead = 4
 
 /**
  * Retries `remove`, which resolves to what it could not remove. A failure is logged only if it differs from the
- * previous one. The metric counts every failed attempt.
+ * previous one. The metric counts every failed attempt, unless only ipsets that are in use remain.
  */
 export function createLeftoverRemoval(
   remove: () => Promise<readonly CleanupFailure[]>,
@@ -46,9 +47,11 @@ export function createLeftoverRemoval(
     if (areInactive) onOldRulesInactive()
     if (failures.length === 0) return
     const err = [...new Set(failures.map(({ reason }) => reason))].join('; ')
-    metrics.leftoverRemovalFailures.inc()
+    const isWaitingForSets = failures.every(({ isInUse }) => isInUse)
+    if (!isWaitingForSets) metrics.leftoverRemovalFailures.inc()
     if (isLastAttempt) return log.warn(mayLeaveActiveRules(failures) ? deniedMessage : unreferencedMessage, { err })
-    if (err !== loggedError) log.warn(areInactive ? abandonedMessage : activeMessage, { err })
+    const retryMessage = areInactive ? abandonedMessage : activeMessage
+    if (err !== loggedError) log.warn(isWaitingForSets ? inUseMessage : retryMessage, { err })
     loggedError = err
     const periods = areInactive ? periodsAfterAbandonedRead : 1
     void clock.sleep(periods * configuration.syncPeriodMs, shutdown.signal).then(attempt)
