@@ -113,15 +113,8 @@ function acquireSharedIndex<C>(
   factories: ClusterFactories<C>,
 ): ReturnType<ClusterLease['sharedIndex']> {
   const key = JSON.stringify([request.kinds, keepsZones])
-  const start = (): SharedIndex => {
-    const index = createZoneIndex({ keepsZones })
-    const listenerLists = new Set<IndexChangeListener[]>()
-    index.onChange((changed) => {
-      for (const listeners of listenerLists) for (const listener of listeners) listener(changed)
-    })
-    return { index, listenerLists, watch: factories.watchIntoIndex(cluster, request, index) }
-  }
-  const shared = indexes.get(key) ?? start()
+  const shared =
+    indexes.get(key) ?? startSharedIndex(keepsZones, (index) => factories.watchIntoIndex(cluster, request, index))
   const listeners: IndexChangeListener[] = []
   indexes.set(key, shared)
   shared.listenerLists.add(listeners)
@@ -136,6 +129,17 @@ function acquireSharedIndex<C>(
       shared.watch.close()
     },
   }
+}
+
+// A function of its own, because a closure in `acquireSharedIndex` would keep the first plugin's listeners, and so its
+// configuration, for as long as the index lives.
+function startSharedIndex(keepsZones: boolean, startWatch: (index: ZoneIndex) => SharedIndex['watch']): SharedIndex {
+  const index = createZoneIndex({ keepsZones })
+  const listenerLists = new Set<IndexChangeListener[]>()
+  index.onChange((changed) => {
+    for (const listeners of listenerLists) for (const listener of listeners) listener(changed)
+  })
+  return { index, listenerLists, watch: startWatch(index) }
 }
 
 /**

@@ -38,6 +38,7 @@ export function createFrontend(
   { workerGroup, requiresUnusedPorts }: DnsServeOptions,
 ): Frontend {
   const { log, metrics } = services
+  // No closure may refer to `initialInstance`, or a reload could not free it.
   let running = initialInstance
   const httpState: HttpState = {
     server: initialInstance.server,
@@ -87,16 +88,15 @@ export function createFrontend(
   return {
     runningInstance: () => running,
     async open() {
+      const first = running
       try {
-        await httpServers.switchTo(initialInstance.server)
-        await initialInstance.waitForSync()
+        await httpServers.switchTo(first.server)
+        await first.waitForSync()
         // With `requiresUnusedPorts`, fail if a DNS port is in use. By default, ports are shared through SO_REUSEPORT.
-        await (requiresUnusedPorts
-          ? listenIfPortsUnused(initialInstance.server, () => activate(initialInstance))
-          : activate(initialInstance))
+        await (requiresUnusedPorts ? listenIfPortsUnused(first.server, () => activate(first)) : activate(first))
       } catch (error) {
         await httpServers.close()
-        await initialInstance.close()
+        await first.close()
         throw error
       }
     },

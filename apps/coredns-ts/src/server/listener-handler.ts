@@ -49,7 +49,12 @@ export function createListenerHandler(
   const tls = listener.scheme === 'dns' ? undefined : pluginConfigOf<TlsConfig>(listener, 'tls')
   const options: StreamListenerOptions = {
     fallbackQueryHandler,
-    queryHandlerAt,
+    queryHandlerAt(local) {
+      const current = queryHandlerAt(local)
+      // An open connection keeps these options, and through the fallback would keep a replaced configuration.
+      if (current !== undefined) Object.assign(options, { fallbackQueryHandler: current })
+      return current
+    },
     tls,
     timeouts: pluginConfigOf<TimeoutsConfig>(listener, 'timeouts') ?? {},
     bufferBudget: memoryLimits.streamBuffers,
@@ -70,8 +75,8 @@ export function createListenerHandler(
   // A `maxConnections` of 0 selects `connectionLimit`. A `maxStreams` of 0 selects the default HTTP/2 stream limit.
   const { maxConnections = defaultHttpsConnections, maxStreams = 0 } =
     pluginConfigOf<HttpsConfig>(listener, 'https') ?? {}
-  const countStatus = (status: number): void =>
-    metrics.add('coredns_dns_https_responses_total', [listenerNameOf(listener), String(status)])
+  const name = listenerNameOf(listener)
+  const countStatus = (status: number): void => metrics.add('coredns_dns_https_responses_total', [name, String(status)])
   return {
     queryHandler: fallbackQueryHandler,
     clientAuthFingerprint,

@@ -20,7 +20,8 @@ export async function openTcpEndpoint(
     handlerFor(socket, endpoint).accept(socket),
   )
   const server = await listenBounded(
-    { ...initialEndpoint, listenTcp: socketOptions.backend.listenTcp },
+    // The socket outlives reloads, so it must not keep the endpoint's handlers.
+    { address: endpoint.address, port: endpoint.port, listenTcp: socketOptions.backend.listenTcp },
     initialEndpoint.handlerAt('').connectionLimits,
     accept,
     {
