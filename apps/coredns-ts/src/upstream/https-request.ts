@@ -1,7 +1,7 @@
 // Sends one DNS-over-HTTPS request (RFC 8484) over HTTP/2 or HTTP/1.1, for exchange-https.ts, which manages the
 // connections.
 
-import type { ClientHttp2Session, OutgoingHttpHeaders } from 'node:http2'
+import { type ClientHttp2Session, constants, type OutgoingHttpHeaders } from 'node:http2'
 import { type Agent, request as httpsRequest } from 'node:https'
 import { isIPv6 } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -54,17 +54,16 @@ export function requestHttp2(
       { ':method': method, ':authority': authority, ':path': path, ...headers },
       { signal },
     )
-    const timer = setTimeout(() => {
-      stream.destroy(new TimeoutError())
-      // The connection may be dead, so close it and let later queries open a new one.
-      session.close()
-    }, timeoutMs)
+    const timer = setTimeout(() => stream.destroy(new TimeoutError()), timeoutMs)
     let hasResponse = false
     stream.on('response', (response) => {
       hasResponse = true
       readBody(stream, response[':status']).then(resolve, reject)
     })
-    stream.on('error', reject)
+    // The upstream has not processed a refused stream, such as one that crossed its GOAWAY (RFC 9113 §8.7).
+    stream.on('error', (error) =>
+      reject(stream.rstCode === constants.NGHTTP2_REFUSED_STREAM ? new StaleConnectionError(error) : error),
+    )
     stream.on('close', () => {
       clearTimeout(timer)
       // If the upstream closes the connection, a stream without a response ends as if it were complete.
@@ -87,7 +86,9 @@ export function requestHttp1(
       reject(new TimeoutError())
       request.destroy()
     }, timeoutMs)
-    request.on('error', reject)
+    request.on('error', (error: NodeJS.ErrnoException) =>
+      reject(request.reusedSocket && error.code === 'ECONNRESET' ? new StaleConnectionError(error) : error),
+    )
     request.on('close', () => clearTimeout(timer))
     request.on('response', (response) => readBody(response, response.statusCode).then(resolve, reject))
     request.end(body)
@@ -110,4 +111,11 @@ async function readBody(body: AsyncIterable<Buffer>, status: number | undefined)
 
 export class TimeoutError extends Error {
   override readonly message = 'i/o timeout'
+}
+
+/** The request met a connection that was closing or full. Repeating it does not count as another attempt. */
+export class StaleConnectionError extends Error {
+  constructor(cause: unknown) {
+    super(cause instanceof Error ? cause.message : String(cause), { cause })
+  }
 }

@@ -3,7 +3,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createSecureServer } from 'node:http2'
+import { constants, createSecureServer } from 'node:http2'
 import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -114,37 +114,40 @@ it('creates separate TLS contexts for directives with the same CA but different 
   expect(new Set([{}, { cert: 'leaf', key: 'leaf.key' }, {}].map(contextOf)).size).toBe(2)
 })
 
+const query = queryOf('a.test.', rrType.A)
+const reply = Buffer.from(encodeReply(query, emptyReply))
+
+async function startHttpsUpstream(create, serverName = 'dns.test') {
+  const [cert, key] = ['leaf', 'leaf.key'].map((name) => readFileSync(at(name)))
+  const [server, sockets, client] = [create({ cert, key }), [], createClient()]
+  await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => {
+    server.close()
+    for (const socket of sockets) socket.destroy()
+  })
+  const upstream = { ...server.address(), transport: 'https', serverName }
+  /** Sends a query. `onRequest` acts as the upstream's request handler. */
+  const ask = async (onRequest = (response) => response.end(reply), more = {}) => {
+    server
+      .removeAllListeners('request')
+      .on('request', (request, response) => request.resume().on('end', () => onRequest(response, request)))
+    const result = await client.exchange(upstream, query, {
+      tls: paths({ ca: 'ca' }),
+      timeoutMs: 60_000,
+      expireMs: 60_000,
+      ...more,
+    })
+    if (result.wasCached) return 'stale'
+    return result.isTimeout ? 'timeout' : (result.error ?? result.kind)
+  }
+  return { ask, server, sockets, close: client.close, abandon: () => client.abandonExchange(upstream, query) }
+}
+
 describe.each([
   ['HTTP/2', createSecureServer],
   ['HTTP/1.1', createServer],
 ])('an upstream that speaks %s', (_, create) => {
-  const query = queryOf('a.test.', rrType.A)
-  const reply = Buffer.from(encodeReply(query, emptyReply))
-
-  async function start(serverName = 'dns.test') {
-    const [cert, key] = ['leaf', 'leaf.key'].map((name) => readFileSync(at(name)))
-    const [server, sockets, client] = [create({ cert, key }), [], createClient()]
-    await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening')
-    onTestFinished(() => {
-      server.close()
-      for (const socket of sockets) socket.destroy()
-    })
-    const upstream = { ...server.address(), transport: 'https', serverName }
-    /** Sends a query. `onRequest` acts as the upstream's request handler. */
-    const ask = async (onRequest = (response) => response.end(reply), more = {}) => {
-      server
-        .removeAllListeners('request')
-        .on('request', (request, response) => request.resume().on('end', () => onRequest(response, request)))
-      const result = await client.exchange(upstream, query, {
-        tls: paths({ ca: 'ca' }),
-        timeoutMs: 60_000,
-        expireMs: 60_000,
-        ...more,
-      })
-      return result.isTimeout ? 'timeout' : (result.error ?? result.kind)
-    }
-    return { ask, server, sockets, close: client.close, abandon: () => client.abandonExchange(upstream, query) }
-  }
+  const start = (serverName) => startHttpsUpstream(create, serverName)
 
   it.each([
     ['dns.test', 'dns.test'],
@@ -217,6 +220,23 @@ describe.each([
     ])
   })
 
+  it('has a stale connection if it closes one that has answered before', async () => {
+    const { ask, sockets } = await start()
+    const hangUp = () => sockets.at(-1).destroy()
+    expect([await ask(), await ask(hangUp), await ask(hangUp)]).toEqual([
+      'reply',
+      'stale',
+      expect.stringMatching(/EOF|socket hang up/),
+    ])
+  })
+
+  it('answers a query that waits for the handshake when the client closes', async () => {
+    const { ask, close } = await start()
+    const result = ask()
+    close()
+    expect(await result).toBe('reply')
+  })
+
   it('causes an error that names its status, unless the body is a DNS message', async () => {
     const { ask } = await start()
     expect(await ask((response) => response.writeHead(302).end('<html>Found</html>'))).toContain('302')
@@ -241,5 +261,70 @@ describe.each([
     vi.advanceTimersByTime(60_000)
     expect([await duringHandshake, await ask(() => vi.advanceTimersByTime(60_000))]).toEqual(['timeout', 'timeout'])
     expect([await ask(abandon), await ask()]).toEqual([expect.stringContaining('abort'), 'reply'])
+  })
+})
+
+describe('the HTTP/2 connections to an upstream', () => {
+  const start = (maxConcurrentStreams) =>
+    startHttpsUpstream((pair) => createSecureServer({ ...pair, settings: { maxConcurrentStreams } }))
+
+  /** Sends queries that the upstream does not answer, and returns the responses that it holds. */
+  function hold(ask, count) {
+    const held = []
+    const send = () => ask((response) => held.push(response))
+    const results = Array.from({ length: count }, async () => {
+      const result = await send()
+      return result === 'stale' ? send() : result
+    })
+    return { held, results: Promise.all(results) }
+  }
+
+  it.each([
+    [100, 99, 1],
+    [100, 100, 2],
+    [250, 200, 1],
+    [4, 70, 18],
+  ])(
+    'with a limit of %i streams and %i silent queries, answer another one, and are %i',
+    async (limit, silent, count) => {
+      const { ask, sockets } = await start(limit)
+      await ask()
+      const { held } = hold(ask, silent)
+      await vi.waitUntil(() => held.length === silent, 20_000)
+      expect([await ask(), sockets.length]).toEqual(['reply', count])
+    },
+  )
+
+  it('carry a burst that exceeds the limit before the limit is known', async () => {
+    const { held } = hold((await start(10)).ask, 50)
+    await expect.poll(() => held.length, { timeout: 20_000 }).toBe(50)
+  })
+
+  it('are at most 32, and further queries wait for a stream', async () => {
+    const { ask, sockets } = await start(1)
+    await ask()
+    const { held, results } = hold(ask, 40)
+    for (const count of [32, 8]) {
+      await vi.waitUntil(() => held.length === count, 20_000)
+      for (const response of held.splice(0)) response.end(reply)
+    }
+    expect([new Set(await results), sockets.length]).toEqual([new Set(['reply']), 32])
+  })
+
+  it('do not include an idle one that is closing', async () => {
+    const { ask, server, sockets } = await start(100)
+    const second = new Promise((resolve) =>
+      server.once('session', (session) => session.once('goaway', () => resolve(ask()))),
+    )
+    expect([await ask(undefined, { expireMs: 200 }), await second, sockets.length]).toEqual(['reply', 'reply', 2])
+  })
+
+  it('are stale if the upstream refuses the stream, but not after another reset', async () => {
+    const { ask } = await start(100)
+    const reset = (code) => ask(({ stream }) => stream.on('error', () => {}).close(code))
+    expect([await reset(constants.NGHTTP2_REFUSED_STREAM), await reset(constants.NGHTTP2_INTERNAL_ERROR)]).toEqual([
+      'stale',
+      expect.stringContaining('INTERNAL_ERROR'),
+    ])
   })
 })
