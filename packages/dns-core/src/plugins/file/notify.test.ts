@@ -10,16 +10,18 @@ const acknowledged = { kind: 'reply', reply: emptyReply }
 function start(directives, react = async () => acknowledged) {
   const files = new Map([['db.one.example', zone(1)]])
   const read = (path) => files.get(path.replace('/etc/zones/', ''))
-  const [sent, timers, log] = [[], [], vi.fn()]
+  const [sent, timers, log] = [[], new Set(), vi.fn()]
+  let nowMs = 0
   const server = testServer(`example:53 {\n${directives}\n}`, {
     ports: {
       log,
       listDirectory: () => [...files.keys()],
       readFile: read,
       fileStamp: read,
-      schedule(_delayMs, callback) {
-        timers.push(callback)
-        return () => {}
+      schedule(delayMs, callback) {
+        const timer = { atMs: nowMs + delayMs, callback }
+        timers.add(timer)
+        return () => timers.delete(timer)
       },
       exchangeNotify({ address, port }, { name }, { sourceAddress }) {
         sent.push(`${name} to ${address} ${port}${sourceAddress ? ` from ${sourceAddress}` : ''}`)
@@ -27,14 +29,21 @@ function start(directives, react = async () => acknowledged) {
       },
     },
   })
-  /** Lets the plugins read their files again, and returns what was sent since the last call. */
-  const poll = async () => {
-    for (const callback of timers.splice(0)) callback()
+  /** Runs the timers up to `untilMs`, by default all, and returns what was sent since the last call. */
+  const poll = async (untilMs = Number.POSITIVE_INFINITY) => {
+    for (const timer of [...timers]) if (timer.atMs <= untilMs && timers.delete(timer)) timer.callback()
     await new Promise(setImmediate)
     return sent.splice(0)
   }
+  /** Lets time pass, and returns the second at which each message was sent. */
+  const wait = async (seconds) => {
+    const times = []
+    for (const endMs = nowMs + seconds * 1000; nowMs < endMs; nowMs += 1000)
+      times.push(...(await poll(nowMs)).map(() => nowMs / 1000))
+    return times
+  }
   const warnings = () => log.mock.calls.filter(([level]) => level === 'warning').map(([, line]) => line)
-  return { server, files, poll, warnings }
+  return { server, files, poll, wait, warnings }
 }
 
 const file = 'file zones/db.one.example one.example'
@@ -87,10 +96,39 @@ it('notifies one secondary of each change while another is silent', async () => 
 it.each([
   [{ kind: 'error', error: 'i/o timeout' }, 'i/o timeout'],
   [{ kind: 'reply', reply: { ...emptyReply, rcode: 5 } }, 'REFUSED'],
-])('after the result %j, tries three times and logs once', async (result, cause) => {
-  const { poll, warnings } = start(file + transfer('to 192.0.2.61'), async () => result)
-  expect(await poll()).toHaveLength(3)
+])('after the result %j, repeats for six minutes and logs once', async (result, cause) => {
+  const { wait, warnings } = start(file + transfer('to 192.0.2.61'), async () => result)
+  expect(await wait(900)).toEqual([0, 0, 0, 2, 6, 14, 30, 60, 120, 180, 240, 300, 360])
   expect(warnings()).toEqual([expect.stringMatching(new RegExp(`one.example.*192.0.2.61:53.*${cause}`))])
+})
+
+describe('a repeated NOTIFY', () => {
+  const refused = { kind: 'error', error: 'connection refused' }
+
+  async function startRepeating() {
+    const secondary = { result: refused }
+    const started = start(`${file} {\nreload 10s\n}${transfer('to 192.0.2.61')}`, async () => secondary.result)
+    await started.wait(95)
+    return { ...started, secondary }
+  }
+
+  it('ends with an acknowledgement', async () => {
+    const { secondary, wait } = await startRepeating()
+    secondary.result = acknowledged
+    expect(await wait(900)).toEqual([120])
+  })
+
+  it('is replaced by that of a new serial', async () => {
+    const { files, wait } = await startRepeating()
+    files.set('db.one.example', zone(2))
+    expect(await wait(900)).toEqual([0, 0, 0, 2, 6, 14, 30, 60, 120, 180, 240, 300, 360].map((at) => 100 + at))
+  })
+
+  it('ends when the server is closed', async () => {
+    const { server, wait } = await startRepeating()
+    server.close()
+    expect(await wait(900)).toEqual([])
+  })
 })
 
 it('stops trying when it is closed', async () => {

@@ -18,7 +18,9 @@ export function isZoneNotifier(plugin: Plugin): plugin is ZoneNotifier {
 }
 
 /** As in CoreDNS (plugin/transfer/notify.go). */
-const maxAttempts = 3
+const firstAttempts = 3
+/** The pause before each later attempt, six minutes in all. RFC 1996 §3.6 suggests five, a minute apart. */
+const repeatDelaysSeconds = [2, 4, 8, 16, 30, 60, 60, 60, 60, 60]
 const exchangeOptions: ExchangeOptions = { useTcp: false, timeoutMs: 2000, expireMs: 1000, maxIdle: 1 }
 
 /** Notifies one secondary of one zone at a time, so that a silent secondary delays no other. */
@@ -26,7 +28,10 @@ export class Secondary {
   private readonly target: Upstream
   private readonly options: ExchangeOptions
   private readonly ports: DaemonPorts
-  private readonly queued = new Set<Name>()
+  /** The zones to send, each with the number of its repeat, which is 0 for a new serial. */
+  private readonly queued = new Map<Name, number>()
+  /** For each zone that waits for a repeat, the function that cancels it. */
+  private readonly waiting = new Map<Name, () => void>()
   private isSending = false
   private isClosed = false
 
@@ -37,33 +42,49 @@ export class Secondary {
   }
 
   notify(zone: Name): void {
-    this.queued.add(zone)
-    if (!this.isSending) void this.sendQueued()
+    this.enqueue(zone, 0)
   }
 
   close(): void {
     this.isClosed = true
+    for (const cancel of this.waiting.values()) cancel()
+  }
+
+  private enqueue(zone: Name, repeat: number): void {
+    this.waiting.get(zone)?.()
+    this.waiting.delete(zone)
+    this.queued.set(zone, repeat)
+    if (!this.isSending) void this.sendQueued()
   }
 
   private async sendQueued(): Promise<void> {
     this.isSending = true
     // The loop also visits the zones that are added meanwhile.
-    for (const zone of this.queued) {
+    for (const [zone, repeat] of this.queued) {
       this.queued.delete(zone)
-      const error = await this.send(zone)
-      if (error === undefined) continue
-      const address = joinHostPort(this.target.address, this.target.port)
-      const consequence = "it keeps its copy until the SOA's refresh interval ends"
-      this.ports.log(
-        'warning',
-        `plugin/transfer: notify for zone "${zone}" was not accepted by "${address}": ${error}; ${consequence}`,
-      )
+      const error = await this.send(zone, repeat === 0 ? firstAttempts : 1)
+      if (error === undefined || this.isClosed) continue
+      if (repeat === 0) this.logFailure(zone, error)
+      const delaySeconds = repeatDelaysSeconds[repeat]
+      // A serial that was queued meanwhile has repeats of its own.
+      if (delaySeconds === undefined || this.queued.has(zone)) continue
+      const cancel = this.ports.schedule(delaySeconds * 1000, () => this.enqueue(zone, repeat + 1))
+      this.waiting.set(zone, cancel)
     }
     this.isSending = false
   }
 
+  private logFailure(zone: Name, error: string): void {
+    const address = joinHostPort(this.target.address, this.target.port)
+    const consequence = "repeating it for six minutes, after which the secondary waits for the SOA's refresh interval"
+    this.ports.log(
+      'warning',
+      `plugin/transfer: notify for zone "${zone}" was not accepted by "${address}": ${error}; ${consequence}`,
+    )
+  }
+
   /** Returns the last error if no attempt was acknowledged. */
-  private async send(zone: Name): Promise<string | undefined> {
+  private async send(zone: Name, maxAttempts: number): Promise<string | undefined> {
     const query = queryOf(zone, rrType.SOA, { opcode: opcode.NOTIFY, recursionDesired: false })
     let error: string | undefined
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
