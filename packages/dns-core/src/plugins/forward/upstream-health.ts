@@ -80,7 +80,7 @@ export function createUpstreamHealth(
     if (failedProbes === outageThreshold)
       ports.log(
         'warning',
-        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
+        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it; if it ignores the query "${healthCheck.domain} NS", set health_check ${healthCheck.intervalMs}ms domain NAME`,
       )
     ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', label])
   }
