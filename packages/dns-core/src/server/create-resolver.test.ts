@@ -305,3 +305,43 @@ it.each([
   const lookup = definePlugin({ name: 'lookup', before, create: () => ({ handle: () => undefined }) })
   expect(createResolver([], { corefile, plugins: [lookup] }).problems.map(({ code }) => code)).toEqual(codes)
 })
+
+describe('k8s_gateway', () => {
+  const corefile = 'example.org {\nk8s_gateway example.org {\nresources HTTPRoute GRPCRoute TLSRoute\n}\n}'
+  const apiVersion = 'gateway.networking.k8s.io/v1'
+  const gateway = (value, more = {}) => ({
+    apiVersion,
+    kind: 'Gateway',
+    metadata: { namespace: 'shop', name: 'edge' },
+    spec: { gatewayClassName: 'any', listeners: [{ name: 'web', port: 80, protocol: 'HTTP' }] },
+    status: { addresses: [{ type: 'IPAddress', value }] },
+    ...more,
+  })
+  const route = (kind = 'HTTPRoute') => ({
+    apiVersion,
+    kind,
+    metadata: { namespace: 'shop', name: 'tea' },
+    spec: { parentRefs: [{ name: 'edge' }], hostnames: ['tea.example.org'] },
+  })
+  const istioGateway = gateway('192.0.2.99', { apiVersion: 'networking.istio.io/v1' })
+  const addressesOf = async ({ answer }) =>
+    (await answer(query('A', 'tea.example.org'))).answers.map(({ data }) => data)
+
+  it.each([
+    ['an HTTPRoute', [gateway('192.0.2.7'), route()], ['192.0.2.7']],
+    ['a GRPCRoute', [gateway('192.0.2.7'), route('GRPCRoute')], ['192.0.2.7']],
+    ['a TLSRoute', [gateway('192.0.2.7'), route('TLSRoute')], ['192.0.2.7']],
+    ['text', [gateway('192.0.2.7'), route()].map((one) => JSON.stringify(one)).join('\n---\n'), ['192.0.2.7']],
+    ["both Istio's Gateway and the Gateway API's", [gateway('192.0.2.7'), istioGateway, route()], ['192.0.2.7']],
+    ["only Istio's Gateway", [istioGateway, route()], []],
+  ])('answers the hostname of a route from %s', async (_, objects, addresses) => {
+    expect(await addressesOf(createResolver(objects, { corefile }))).toEqual(addresses)
+  })
+
+  it('follows a changed Gateway with the option previous', async () => {
+    const tea = route()
+    const previous = createResolver([gateway('192.0.2.7'), tea], { corefile })
+    const next = createResolver([gateway('192.0.2.8'), tea], { corefile, previous })
+    expect([await addressesOf(previous), await addressesOf(next)]).toEqual([['192.0.2.7'], ['192.0.2.8']])
+  })
+})

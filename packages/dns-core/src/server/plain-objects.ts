@@ -2,6 +2,7 @@
 // watches a resource supplies a "sink", which receives the watch events. This file feeds it objects from memory.
 
 import { type ClusterSnapshot, type KubeObject, keyOf, matchesSelector, parseSelector } from '@kubewire/kube-model'
+import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import type { ObjectSink } from '../chain/ports.ts'
 import { collectionNameOf } from '../extension/watched-kinds.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
@@ -11,6 +12,7 @@ import type { WatchedResource } from '../kube/cluster-view.ts'
  *
  * The objects come from `snapshot` if the `ClusterSnapshot` type has a field for their kind, such as `services`. Other
  * kinds come from `otherObjects`. If that is needed but `undefined`, the sink gets nothing and is not marked as synced.
+ * A kind of the Gateway API comes from `snapshot` if that has its collection, and otherwise from `otherObjects`.
  */
 export function fillSink(
   resource: WatchedResource,
@@ -20,7 +22,8 @@ export function fillSink(
 ): void {
   const snapshotField = collectionNameOf(resource) as keyof ClusterSnapshot | undefined
   let objects: Iterable<KubeObject>
-  if (snapshotField !== undefined) objects = snapshot[snapshotField] ?? []
+  if (snapshotField !== undefined)
+    objects = snapshot[snapshotField] ?? [...(otherObjects ?? [])].filter((one) => gatewayKindOf(one) === resource.kind)
   else if (otherObjects !== undefined) objects = [...otherObjects].filter((object) => isOfResource(resource, object))
   else return
   for (const object of objects) applyToSink(resource, sink, keyOf(object), object)
