@@ -82,8 +82,10 @@ export function matchingExpectations(
 
 /**
  * Picks the text for the failure message from the expectations that match one outcome: the second, which is the more
- * detailed (`backend NAME PATH` after `backend NAME`), or the only one. The built-in default backend is shown as `404`.
+ * detailed (`backend NAME PATH` after `backend NAME`), or the only one. The built-in default backend is shown as `404`,
+ * and a redirect with its URL.
  */
 export function describeOutcome([first, second]: readonly string[]): string | undefined {
-  return first === '404' ? first : (second ?? first)
+  const isRedirect = /^\d{3} /.test(first ?? '')
+  return first === '404' || isRedirect ? first : (second ?? first)
 }

@@ -44,6 +44,12 @@ describe('toServe', () => {
     )
   })
 
+  it.each(['308 https://www.example.org/', 'backend shop/tea'])('names the redirect that it finds for %s', (answer) => {
+    expect(() => expect(front).toServe('secure.example.org/tea/', answer)).toThrow(
+      'found 308 https://secure.example.org/tea\n',
+    )
+  })
+
   it('can be negated with .not', () => {
     expect(front).not.toServe('shop.example.org/tea/cups', '404')
     expect(() => expect(front).not.toServe('shop.example.org/tea/cups', 'backend shop/tea')).toThrow()
