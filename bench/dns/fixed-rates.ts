@@ -89,7 +89,8 @@ export async function compareRates(scene: RateScene, only: RegExp, command: (lin
       if (platform === 'kubeadm' && showsIdle) notes.push(await measureIdle(servers))
       const own = wanted.filter((row) => (row.platform ?? 'kubeadm') === platform)
       const firstLoad: RateLoad = platform === 'autopath' ? autopathWarmUp : warmUp
-      if (own.length > 0) for (const server of servers) await sendLoad(server, firstLoad, 0, scene)
+      // Together, so that the entries of both caches expire at the same time.
+      if (own.length > 0) await Promise.all(servers.map((server) => sendLoad(server, firstLoad, 0, scene)))
       for (const row of own) {
         Object.assign(upstream, { delayMs: row.delayMs ?? 1, loss: row.loss ?? 0 })
         if (row.cluster !== undefined) command(row.cluster)
