@@ -23,6 +23,10 @@ export const peerCases = {
   'a deny list and enable-real-ip': [{ 'enable-real-ip': 'true' }, { 'denylist-source-range': bad }],
   "the ConfigMap's allow list": [{ ...forwarding, 'whitelist-source-range': allowed }, {}],
   'block-cidrs': [{ ...forwarding, 'block-cidrs': '198.51.100.16/28' }, {}],
+  'block-cidrs and a small variables-hash-bucket-size': [
+    { ...forwarding, 'block-cidrs': bad, 'variables-hash-bucket-size': '64' },
+    {},
+  ],
   'the rules of a snippet, of which the first match decides': [
     {
       ...forwarding,
@@ -71,6 +75,7 @@ export const peerScenarios = {
     lab.configure(settings)
     lab.apply({ ...users, data: { auth: btoa('a:{PLAIN}b') } }, extensionWith(keys), peerRoute('web'))
     await lab.synced()
+    assert.doesNotMatch(lab.controller.output(), /nginx rejected/)
     const simulate = simulatorOf(lab)
     const wrong = []
     for (const [gatewayKey, http, https, forgedStatus] of [

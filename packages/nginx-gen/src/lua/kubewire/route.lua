@@ -179,7 +179,7 @@ end
 -- Returns the copy of a route's settings class that denies every address, if the access rules of that class deny the
 -- connection's peer (see generate/routing/gateway-conf/peer-check.ts).
 local function class_for_denied_peer(var, route)
-  local is_denied = (var.gateway_peer or "") ~= "" and var["gateway_denies_" .. route.class:sub(#"@class-" + 1)] == "1"
+  local is_denied = (var.gateway_peer or "") ~= "" and var["gateway_deny_" .. route.class:sub(#"@class-" + 1)] == "1"
   return is_denied and route.class .. "-denied"
 end
 

@@ -24,7 +24,7 @@ export function renderPeerVariable(source: ClientAddressSource): ConfigNode {
   return directive('set', '$gateway_peer', peer)
 }
 
-/** For each `@class-HASH` with access rules, renders `@class-HASH-denied` and the variable `$gateway_denies_HASH`. */
+/** For each `@class-HASH` with access rules, renders `@class-HASH-denied` and the variable `$gateway_deny_HASH`. */
 export function renderPeerCheck(classes: readonly SettingsClass[], settings: Settings): PeerCheck {
   const blocked = settings['block-cidrs'].map((range) => ({ name: 'deny', args: [range] }))
   // A block inherits access rules only if it has none of its own.
@@ -39,12 +39,11 @@ export function renderPeerCheck(classes: readonly SettingsClass[], settings: Set
     const children = location.kind === 'block' ? location.children : []
     const rules = [accessRulesOf(plainTree(children)), ...inherited].find(({ length }) => length > 0)
     if (rules === undefined) continue
+    // With `variables-hash-bucket-size: 64`, the name of a variable has at most 46 characters.
     const variable = `$gateway_rules_${hashText(JSON.stringify(rules))}`
     if (!geoBlocks.has(variable))
       geoBlocks.set(variable, block('geo', ['$gateway_peer', variable], geoEntriesOf(rules)))
-    http.push(
-      block('map', [literal(''), name.replace('@class-', '$gateway_denies_')], [directive('default', variable)]),
-    )
+    http.push(block('map', [literal(''), name.replace('@class-', '$gateway_deny_')], [directive('default', variable)]))
     server.push(block('location', [`${name}-denied`], [directive('deny', 'all'), ...children]))
   }
   return { http: [...geoBlocks.values(), ...http], server }
