@@ -223,5 +223,8 @@ describe.skipIf(missing !== undefined)('with kube-apiserver', () => {
     await configure('bits', { 'allowlist-source-range': '203.0.113.0/24', 'external-traffic-policy': 'Local' })
     await stateOf('bits').toEqual(['Programmed', undefined])
     await eventually(() => answerOf('bits')).toBe(403)
+
+    await configure('class', {})
+    await stateOf('classed').toEqual(['Programmed', undefined])
   })
 })

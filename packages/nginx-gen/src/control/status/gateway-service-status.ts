@@ -53,7 +53,7 @@ export function checkServiceApplied(
   return {
     reason: unappliedServiceReasons.ranges,
     message:
-      "the GatewayClass's load-balancer-source-ranges does not apply to a NodePort Service; give the Gateway allowlist-source-range with external-traffic-policy: Local",
+      "the GatewayClass's load-balancer-source-ranges does not apply to a NodePort Service; remove it, and give the Gateway allowlist-source-range with external-traffic-policy: Local",
   }
 }
 
