@@ -24,7 +24,7 @@ describe('a line looks as the original writes it', () => {
     ['coredns', '[INFO] started\n[WARNING] plugin/kubernetes: not synced zone="cluster.local."\n'],
     [
       'klog',
-      'I1129 22:54:08.123000    4711 main] started\nW1129 22:54:08.123000    4711 plugin/kubernetes] "not synced" zone="cluster.local."\n',
+      'I1129 22:54:08.123000    4711 main:1] started\nW1129 22:54:08.123000    4711 plugin/kubernetes:1] "not synced" zone="cluster.local."\n',
     ],
     [
       'json',

@@ -25,7 +25,7 @@ export interface Log {
   isEnabled(level: LogLevel): boolean
   /**
    * Returns a logger for one component. The name, such as `plugin/kubernetes`, precedes the message; in the klog format
-   * it replaces `file:line`.
+   * it replaces the file name.
    */
   named(name: string): Log
   /** Writes the buffered lines immediately. Needed only before `process.exit`. */
@@ -35,7 +35,7 @@ export interface Log {
 /** Options of `createLog`. */
 export interface LogOptions {
   /**
-   * The line format. `coredns` gives `[INFO] text`, `klog` gives `I1129 22:54:08.123456 4711 name] text`, and `json`
+   * The line format. `coredns` gives `[INFO] text`, `klog` gives `I1129 22:54:08.123456 4711 name:1] text`, and `json`
    * gives one object per line.
    */
   readonly format: 'coredns' | 'klog' | 'json'
@@ -127,8 +127,8 @@ const printLine: { readonly [F in LogOptions['format']]: (entry: LogEntry) => st
     const label = { debug: 'DEBUG', info: 'INFO', warn: 'WARNING', error: 'ERROR' }[level]
     return `[${label}] ${name === '' ? '' : `${name}: `}${escapeControlCharacters(message)}${printFields(fields)}\n`
   },
-  // The format of klog v2: `Lmmdd hh:mm:ss.uuuuuu pid name] message`, where `L` is the level and the logger's name
-  // replaces klog's `file:line`. As in klog, the message is quoted if the entry has fields.
+  // The format of klog v2: `Lmmdd hh:mm:ss.uuuuuu pid name:1] message`, where `L` is the level. The logger's name
+  // replaces klog's file, and log parsers need a line number. As in klog, the message is quoted if the entry has fields.
   klog: ({ level, message, fields, name, nowMs, processId }) => {
     const letter = { debug: 'I', info: 'I', warn: 'W', error: 'E' }[level]
     const [, month, day, time] = /-(\d\d)-(\d\d)T(.*)Z$/.exec(new Date(nowMs).toISOString()) ?? []
@@ -136,7 +136,7 @@ const printLine: { readonly [F in LogOptions['format']]: (entry: LogEntry) => st
     const stamp = `${month}${day} ${time}000`
     const source = name === '' ? 'main' : name
     const text = fields === undefined ? escapeControlCharacters(message) : JSON.stringify(message)
-    return `${letter}${stamp} ${String(processId).padStart(7)} ${source}] ${text}${printFields(fields)}\n`
+    return `${letter}${stamp} ${String(processId).padStart(7)} ${source}:1] ${text}${printFields(fields)}\n`
   },
   json: ({ level, message, fields, name, nowMs }) => {
     const logger = name === '' ? {} : { logger: name }
