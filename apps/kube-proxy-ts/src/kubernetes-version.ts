@@ -1,5 +1,4 @@
 /**
- * The kube-proxy release that this program is compatible with. It is reported by `--version`, `/statusz` and
- * `kubernetes_build_info`.
+ * The kube-proxy release that this program is compatible with. It is reported by `--version` and `/statusz`.
  */
 export const kubernetesVersion = '1.37.2'

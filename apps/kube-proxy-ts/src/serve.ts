@@ -9,6 +9,7 @@ import { awaitNode, watchNode } from './cluster/node.ts'
 import { watchObjects } from './cluster/watch-objects.ts'
 import { initialHealth } from './health/proxy-health.ts'
 import { familyName, setOomScore } from './kernel/platform.ts'
+import { registerBuildInfo } from './metrics/build-info.ts'
 import { createProxyMetrics } from './metrics/metrics.ts'
 import { createRestClientMetrics } from './metrics/rest-client-metrics.ts'
 import { clusterOptions, type ProxyContext, type ProxyServeOptions } from './proxy-context.ts'
@@ -36,7 +37,7 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   const withRequestMetrics = createRestClientMetrics(registry)
   const cluster = withLastContactMetric(withRequestMetrics(connection, server))
   shutdown.defer('cluster', () => cluster.close())
-  const informers = watchObjects(cluster, options)
+  const informers = watchObjects(cluster, options, registerBuildInfo(registry, cluster, log))
   const nodeName = configuration.hostnameOverride || hostname().trim().toLowerCase()
   const nodeInformer = watchNode(cluster, nodeName, log)
   shutdown.defer('node', () => nodeInformer.close())

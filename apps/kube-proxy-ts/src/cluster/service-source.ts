@@ -10,7 +10,7 @@ const labelSelector = '!service.kubernetes.io/service-proxy-name'
  * Returns a source that filters out headless Services on the API server, since they get no rules. API servers before
  * 1.31 reject that field selector with 400, and the source then drops the selector.
  */
-export function createServiceSource(cluster: Cluster): ResourceSource<Service> {
+export function createServiceSource(cluster: Cluster, onWatchOpened: () => void = () => {}): ResourceSource<Service> {
   const includingHeadless = cluster.source(Services, { labelSelector })
   let source = cluster.source(Services, { labelSelector, fieldSelector: 'spec.clusterIP!=None' })
   const withFallback = <T>(call: () => Promise<T>): Promise<T> =>
@@ -22,6 +22,10 @@ export function createServiceSource(cluster: Cluster): ResourceSource<Service> {
     })
   return {
     list: (options, signal) => withFallback(() => source.list(options, signal)),
-    watch: (options, signal) => withFallback(() => source.watch(options, signal)),
+    async watch(options, signal) {
+      const frames = await withFallback(() => source.watch(options, signal))
+      onWatchOpened()
+      return frames
+    },
   }
 }

@@ -24,12 +24,18 @@ export interface WatchedObjects {
 
 /**
  * Starts the informers for Services, EndpointSlices and, in nftables mode, ServiceCIDRs. They are closed at shutdown.
+ *
+ * @param onConnect - called whenever the watch of Services opens, which may be on another API server
  */
-export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ProxyServeOptions): WatchedObjects {
+export function watchObjects(
+  cluster: Cluster,
+  { configuration, log, shutdown }: ProxyServeOptions,
+  onConnect: () => void,
+): WatchedObjects {
   // `pagedListOptions` loads the initial objects with a paged list, which the API server compresses, instead of a
   // stream.
   const options = { ...pagedListOptions, resyncPeriodMs: configuration.configSyncPeriodMs }
-  const services = createLoggingInformer<Service>('Service', createServiceSource(cluster), log, options)
+  const services = createLoggingInformer<Service>('Service', createServiceSource(cluster, onConnect), log, options)
   const slices = createLoggingInformer<EndpointSlice>(
     'EndpointSlice',
     // Headless Services get no rules, so their EndpointSlices are not needed.

@@ -4,7 +4,6 @@
 import { createMetrics, type Metrics } from '@kubewire/daemon-kit'
 import { invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
 import type { Nfacct } from '../kernel/nfacct.ts'
-import { kubernetesVersion } from '../kubernetes-version.ts'
 import { type Counter, type DefinedMetrics, defineMetrics } from './metric-definitions.ts'
 
 /** The proxy's metrics and their registry. */
@@ -22,7 +21,6 @@ export function createProxyMetrics(
   registry: Metrics = createMetrics(),
 ): ProxyMetrics {
   const metrics = { registry, ...defineMetrics(registry) }
-  registerBuildInfo(registry)
   for (const ip_family of families) {
     metrics.restoreFailures.inc({ ip_family }, 0)
     metrics.partialRestoreFailures.inc({ ip_family }, 0)
@@ -43,24 +41,6 @@ function unregisterUnusedMetrics({ registry: promClientRegistry }: Metrics, mode
   const isOmitted = (name: string): boolean => packetCounterNames.includes(name) || name.includes(otherModeInfix)
   for (const { name } of promClientRegistry.getMetricsAsArray())
     if (isOmitted(name)) promClientRegistry.removeSingleMetric(name)
-}
-
-// Registers `kubernetes_build_info`, which alerts use to compare the versions of cluster components.
-function registerBuildInfo(registry: Metrics): void {
-  const labels = {
-    build_date: '',
-    compiler: 'node',
-    git_commit: '',
-    git_tree_state: '',
-    git_version: `v${kubernetesVersion}`,
-    go_version: '',
-    major: kubernetesVersion.split('.')[0] ?? '',
-    minor: kubernetesVersion.split('.')[1] ?? '',
-    platform: 'linux',
-  }
-  const help =
-    "[BETA] A metric with a constant '1' value labeled by major, minor, git version, git commit, git tree state, build date, Go version, and compiler from which Kubernetes was built, and platform on which it is running."
-  registry.gauge({ name: 'kubernetes_build_info', help, labelNames: Object.keys(labels) }).set(labels, 1)
 }
 
 // These metrics need nfacct, the kernel's named packet counters, which a node may lack. They are therefore unregistered
