@@ -34,6 +34,8 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
       ['default', '$http_x_request_id'],
       ...(settings['generate-request-id'] ? [['', '$request_id'] as const] : []),
     ),
+    // The value for a request that is answered before a location sets the variable. Log parsers reject an empty one.
+    map('$pid', '$proxy_upstream_name', ['default', '-']),
     ...renderSchemeHostAndPort(model),
     // The request URI without its trailing slash, for redirects.
     block(
