@@ -12,6 +12,7 @@ import {
   type WatchRequest,
   type ZoneIndex,
 } from '@kubewire/dns-core'
+import { triggerTimeMs } from '@kubewire/dns-core/internal'
 import { type Cluster, type Resource, watchResource } from '@kubewire/informer'
 import { EndpointSlices, Namespaces, Pods, ServiceImports, Services } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
@@ -61,6 +62,13 @@ export function watchCluster(
   }
 }
 
+interface IndexedObject {
+  readonly namespace: string
+  readonly name: string
+  /** When the last change of an EndpointSlice was triggered. */
+  readonly triggerMs: number | undefined
+}
+
 /** Watches one kind and applies its events to the index. Calls `onSynced` after each complete list. */
 function watchKind(
   cluster: Cluster,
@@ -76,17 +84,21 @@ function watchKind(
     ...(fieldSelector === '' ? {} : { fieldSelector }),
   })
   // The objects that are in the index, by `namespace/name`.
-  const indexedObjects = new Map<string, { readonly namespace: string; readonly name: string }>()
+  const indexedObjects = new Map<string, IndexedObject>()
+  let hasListed = false
   // The keys received since the latest list began. An indexed object that the complete list lacks has been deleted.
   let listedKeys = new Set<string>()
   const apply = (object: KubeObject): void => {
     const { namespace = '', name = '' } = object.metadata ?? {}
     const key = `${namespace}/${name}`
-    indexedObjects.set(key, { namespace, name })
+    const triggerMs = kind === 'EndpointSlice' ? triggerTimeMs(object) : undefined
+    // The first list has old changes, and a relist repeats them.
+    const isNewChange = hasListed && triggerMs !== indexedObjects.get(key)?.triggerMs
+    indexedObjects.set(key, { namespace, name, triggerMs })
     try {
       index.apply({ kind, namespace, name, object }, Date.now())
       // The DNS programming latency is the time from the change of the endpoints until DNS serves it.
-      const latency = kind === 'EndpointSlice' ? programmingLatency(index, object, Date.now()) : undefined
+      const latency = isNewChange ? programmingLatency(index, object, Date.now()) : undefined
       if (latency !== undefined) {
         const { serviceKind, seconds } = latency
         metrics.observe('coredns_kubernetes_dns_programming_duration_seconds', [serviceKind], seconds)
@@ -100,7 +112,7 @@ function watchKind(
     const identity = indexedObjects.get(key)
     indexedObjects.delete(key)
     // A change without an `object` deletes the object from the index.
-    if (identity !== undefined) index.apply({ kind, ...identity }, Date.now())
+    if (identity !== undefined) index.apply({ kind, namespace: identity.namespace, name: identity.name }, Date.now())
   }
   const { source, onError } = reportWatchFailures(selectedSource, {
     failed: ({ message }, fix) =>
@@ -120,6 +132,7 @@ function watchKind(
         return
       case 'initDone':
         for (const key of [...indexedObjects.keys()]) if (!listedKeys.has(key)) remove(key)
+        hasListed = true
         onSynced()
         return
       case 'delete': {

@@ -22,10 +22,16 @@ const triggerAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
  * unknown. Call it right after applying the slice to `index`, the store of cluster objects from which DNS answers.
  */
 export function programmingLatency(index: ZoneIndex, slice: KubeObject, nowMs: number): ProgrammingLatency | undefined {
-  const { namespace = '', labels = {}, annotations = {} } = slice.metadata ?? {}
-  const startMs = Date.parse(annotations[triggerAnnotation] ?? '')
+  const { namespace = '', labels = {} } = slice.metadata ?? {}
+  const startMs = triggerTimeMs(slice)
   const service = index.service(namespace, labels[serviceNameLabel] ?? '')
-  if (service === undefined || Number.isNaN(startMs)) return undefined
+  if (service === undefined || startMs === undefined) return undefined
   const serviceKind = service.kind === 'headless' ? 'headless_with_selector' : 'cluster_ip'
   return { serviceKind, seconds: (nowMs - startMs) / 1000 }
+}
+
+/** Returns when the last change of an EndpointSlice was triggered, if the slice says so. */
+export function triggerTimeMs({ metadata }: KubeObject): number | undefined {
+  const ms = Date.parse(metadata?.annotations?.[triggerAnnotation] ?? '')
+  return Number.isNaN(ms) ? undefined : ms
 }
