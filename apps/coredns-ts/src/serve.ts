@@ -47,7 +47,10 @@ export async function serve(options: DnsServeOptions): Promise<RunningDaemon> {
   const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf
 
   // The services outlive reloads. They include the metrics and the Kubernetes watches.
-  const services = createProcessServices(options)
+  const services = createProcessServices(
+    options,
+    (): boolean => corefileWatch.isFailing() || frontend.runningInstance().hasFailingFile(),
+  )
   const corefileChanges$ = new Subject<void>()
   const countFailure = (): void => services.metrics.add('coredns_reload_failed_total', [])
   const onUnreadable = (reason: string): void => {

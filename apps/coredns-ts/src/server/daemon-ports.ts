@@ -31,6 +31,7 @@ export interface DaemonPortsOptions extends UpstreamServices {
   readonly watches: Pick<Ports, 'sharedIndex' | 'watchObjects'>
   /** The resolved addresses of the hostnames in `forward` directives. */
   readonly forwardHostAddresses: ReadonlyMap<string, readonly string[]>
+  readonly addReloadCheck: NonNullable<DaemonPorts['addReloadCheck']>
   /** Resolves once the sockets serve this configuration. */
   readonly listening: Promise<void>
   /**
@@ -64,6 +65,7 @@ export function createDaemonPorts(options: DaemonPortsOptions): DaemonPorts {
     interfaceAddresses,
     // A JSON log gets the `log` plugin's queries as structured records.
     ...(log.isJson ? { logQuery: log.info } : {}),
+    addReloadCheck: options.addReloadCheck,
     ...options.files,
     ...options.watches,
     watchCluster() {

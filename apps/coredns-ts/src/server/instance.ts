@@ -31,6 +31,8 @@ export interface CorefileInstance {
   waitForSync(): Promise<void>
   /** Reports whether every plugin that reads the cluster has received its initial lists. */
   hasSynced(): boolean
+  /** Reports whether a plugin's last reload of a file, such as a zone file, failed. */
+  hasFailingFile(): boolean
   /** Signals that the sockets now serve this configuration, so that loop probes and NOTIFY messages can be sent. */
   markListening(): void
   close(): Promise<void>
@@ -97,10 +99,12 @@ async function startPlugins(
     markListening = resolve
   })
   const files = createPluginFiles()
+  const reloadChecks: (() => boolean)[] = []
   // "Ports" are the functions through which plugins do their I/O, not network ports.
   const ports = createDaemonPorts({
     ...options,
     files: files.ports,
+    addReloadCheck: (isFailing) => void reloadChecks.push(isFailing),
     forwardHostAddresses: await resolveHosts(forwardConfigs(plans).flatMap(forwardHosts)),
     upstreamClient,
     unmeteredClient,
@@ -131,6 +135,7 @@ async function startPlugins(
     extension,
     waitForSync: () => pollUntilSynced(server, log),
     hasSynced: () => haveAllPluginsSynced(server),
+    hasFailingFile: () => reloadChecks.some((isFailing) => isFailing()),
     markListening,
     async close() {
       await closeExceptExtension()

@@ -24,7 +24,7 @@ export interface ProcessServices extends InstanceOptions {
 }
 
 /** Creates the services. No socket or connection is opened until a configuration needs it. */
-export function createProcessServices(options: DnsServeOptions): ProcessServices {
+export function createProcessServices(options: DnsServeOptions, isReloadFailing: () => boolean): ProcessServices {
   const { log, defaultPort, extensionPath, plugins = [], fatal } = options
   // There are two registries, which `metricsText` concatenates. `metrics` has the metrics of the DNS server and its
   // plugins. `processMetrics` has general ones, such as `process_*`.
@@ -54,7 +54,10 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
     // Split this process's share of the memory limit among caches, waiting queries and connections.
     memoryLimits: divideMemory(workerMemoryLimitBytes(options.workerCount)),
     leaseClusters: createSharedClusters(options, metrics, errorBoundary, createApiSilenceMetric(processMetrics)),
-    metricsText: async () => `${metrics.text()}${await processMetrics.text()}`,
+    metricsText: async () => {
+      metrics.set('kubewire_dns_reload_failing', [], Number(isReloadFailing()))
+      return `${metrics.text()}${await processMetrics.text()}`
+    },
     schedule(delayMs, callback) {
       const timer = setTimeout(runTimer, delayMs, callback)
       return () => clearTimeout(timer)

@@ -36,6 +36,8 @@ export interface CorefileWatch {
   stop(): void
   /** Resumes polling after a failed reload, without treating the same contents as a new change. */
   resumeAfterFailure(): void
+  /** Reports whether a reload or a poll has failed, and the files are still not those that are served. */
+  isFailing(): boolean
 }
 
 /** The minimum delay before a valid Corefile that failed to load is tried again. */
@@ -77,6 +79,7 @@ export function createCorefileWatch(
   let servedHash = ''
   // The time since the last failed reload, or `undefined` if the last load succeeded. Each poll adds its interval.
   let sinceFailureMs: number | undefined
+  let hasFailed = false
   // A process without `-workers` counts as the first worker.
   const isFirstWorker = workerGroup?.isFirstWorker ?? true
   // Reads the files, and returns the hash of their current contents and whether they might load.
@@ -101,6 +104,7 @@ export function createCorefileWatch(
     try {
       if (!filesNeedReload()) return
     } catch (error) {
+      hasFailed = true
       onUnreadable?.(error instanceof Error ? error.message : String(error))
       return
     }
@@ -120,6 +124,7 @@ export function createCorefileWatch(
       lastSeenHash = instance.corefileHash + (loadedExtension?.hash ?? '')
       servedHash = lastSeenHash
       sinceFailureMs = undefined
+      hasFailed = false
       const [config] = pluginConfigsOf<ReloadConfig>(instance, 'reload')
       // The period is INTERVAL plus or minus up to half of JITTER, drawn again at each load (CoreDNS plugin/reload).
       pollIntervalMs = config && config.intervalMs + (Math.random() - 0.5) * config.jitterMs
@@ -129,7 +134,18 @@ export function createCorefileWatch(
     stop,
     resumeAfterFailure() {
       sinceFailureMs = 0
+      hasFailed = true
       start()
+    },
+    isFailing() {
+      if (!hasFailed || conf === 'stdin') return false
+      // The files are read here, because without the `reload` plugin no poll would notice that they were restored.
+      try {
+        hasFailed = inspectFiles().hash !== servedHash
+      } catch {
+        // Still unreadable.
+      }
+      return hasFailed
     },
   }
 }

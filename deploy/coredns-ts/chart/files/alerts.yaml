@@ -51,7 +51,7 @@ groups:
           summary: "{{ $labels.instance }} recovered from an unexpected exception"
           description: The server keeps running. Report the logged error as a bug.
       - alert: DnsCorefileRefused
-        expr: increase(coredns_reload_failed_total[10m]) > 0
+        expr: kubewire_dns_reload_failing > 0 or increase(coredns_reload_failed_total[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} failed to reload its Corefile, or a hosts or zone file"

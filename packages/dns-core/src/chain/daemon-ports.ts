@@ -11,4 +11,6 @@ export interface DaemonPorts extends Ports {
    * Without it, no NOTIFY is sent.
    */
   readonly exchangeNotify?: Ports['exchange']
+  /** Takes a function that reports whether the plugin's last reload of a file failed. It is called for each scrape. */
+  readonly addReloadCheck?: (isFailing: () => boolean) => void
 }

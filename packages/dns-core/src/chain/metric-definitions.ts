@@ -57,6 +57,7 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   histogram('coredns_health_request_duration_seconds', [], exponentialBuckets(0.00025, 10, 5), 'How long a request for /health would wait, measured once a second.'),
   counter('coredns_health_request_failures_total', [], 'Times that a request for /health would have waited more than 3 s.'),
   counter('coredns_reload_failed_total', [], 'Failed reloads of the Corefile or a file that it serves; the previous version stayed active.'),
+  gauge('kubewire_dns_reload_failing', [], '1 while the Corefile, or a file that it serves, is not the active version because its reload failed.'),
   gauge('coredns_reload_version_info', ['hash', 'value'], 'Hash of the active configuration.'),
   gauge('coredns_hosts_entries', ['hostsfile'], 'Entries of the hosts plugin.'),
   gauge('coredns_hosts_reload_timestamp_seconds', [], 'When hosts files were read.'),

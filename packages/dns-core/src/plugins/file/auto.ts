@@ -3,6 +3,7 @@
 // `Ports` is the interface through which plugins do I/O, such as reading files and logging.
 
 import { anyArguments } from '../../chain/arity.ts'
+import type { DaemonPorts } from '../../chain/daemon-ports.ts'
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
@@ -78,17 +79,20 @@ function patternOf(input: ConfigureInput, token: DirectiveToken): GoRegexp {
   return pattern
 }
 
-function createAuto(config: AutoConfig, ports: Ports): Plugin {
+function createAuto(config: AutoConfig, ports: DaemonPorts): Plugin {
   const { directory, reloadMs } = config
   const zones = new Map<Name, ServedZone>()
   const { join, announceChanges } = createSerialAnnouncer(zones)
+  let isListingFailing = false
+  ports.addReloadCheck?.(() => isListingFailing || [...zones.values()].some(({ file }) => file.isFailing))
   const scan = (): void => {
     const pathsByZone = listZoneFiles(config, ports)
     const listingError = ports.fileError?.(directory)
     // A missing directory counts as empty. Any other listing error is logged.
-    if (listingError !== undefined && !listingError.isAbsent) {
+    isListingFailing = listingError !== undefined && !listingError.isAbsent
+    if (isListingFailing) {
       ports.metrics.add('coredns_reload_failed_total', [])
-      ports.log('warning', `plugin/auto: Failed to list the zone files, keeping the zones: ${listingError.message}`)
+      ports.log('warning', `plugin/auto: Failed to list the zone files, keeping the zones: ${listingError?.message}`)
     }
     for (const [name, { source }] of zones) {
       // Keep a zone whose file was not listed, unless the file is known to be gone.

@@ -1,9 +1,9 @@
 // The `file` plugin: answers from the zone files that the Corefile names, and reloads them when they change.
 
 import { oneOrMoreArguments } from '../../chain/arity.ts'
+import type { DaemonPorts } from '../../chain/daemon-ports.ts'
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
-import type { Ports } from '../../chain/ports.ts'
 import type { Name } from '../../message/name.ts'
 import { drop } from '../../message/outcome.ts'
 import { opcode } from '../../message/record-types.ts'
@@ -69,7 +69,7 @@ function configureFile(input: ConfigureInput): FileConfig {
   return { sources, fallthrough }
 }
 
-function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin {
+function createFile({ sources, fallthrough }: FileConfig, ports: DaemonPorts): Plugin {
   const zones = new Map<Name, ServedZone>()
   for (const source of sources) {
     for (const zone of source.zones) zones.set(zone, servedZone(source))
@@ -77,6 +77,7 @@ function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin 
   // Loads each zone whose file is new or has changed. The result has an error message or `undefined` for each zone.
   const load = (): (string | undefined)[] => [...zones].map(([name, zone]) => loadZone(name, zone, ports))
   const startError = load().find((error) => error !== undefined)
+  ports.addReloadCheck?.(() => [...zones.values()].some(({ file }) => file.isFailing))
   // One timer polls all zones, even those with `reload 0`, at the shortest interval above 0. If there is no such
   // interval, `Math.min` returns infinity, for which `pollEvery` starts no timer.
   const reloadMs = Math.min(...sources.map((source) => source.reloadMs).filter((ms) => ms > 0))

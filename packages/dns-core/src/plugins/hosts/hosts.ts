@@ -2,6 +2,7 @@
 // is polled for changes. `Ports` is the interface through which plugins do I/O, such as reading files and logging.
 
 import { anyArguments } from '../../chain/arity.ts'
+import type { DaemonPorts } from '../../chain/daemon-ports.ts'
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
@@ -120,10 +121,11 @@ function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
   return ms
 }
 
-function createHosts(config: HostsConfig, ports: Ports): Plugin {
+function createHosts(config: HostsConfig, ports: DaemonPorts): Plugin {
   // `file` tracks changes to the hosts file, and its `beginLoad` returns true if the file must be read again. After a
   // failed read, `file.error` is set. So is `file.isFailing`, unless the file is missing and has never been read.
   const file = new FollowedFile()
+  ports.addReloadCheck?.(() => file.isFailing)
   // Returns the file's text, or `undefined` if it has not changed since the last read or cannot be read.
   const readChanged = (): string | undefined => {
     const text = file.beginLoad(ports) ? file.read(ports, config.path) : undefined

@@ -2,8 +2,8 @@
 // (CoreDNS plugin/loadbalance/weighted.go). The weight file lists domain names, each followed by lines of the form
 // `ADDRESS WEIGHT`.
 
+import type { DaemonPorts } from '../../chain/daemon-ports.ts'
 import type { ConfigureInput } from '../../chain/plugin-definition.ts'
-import type { Ports } from '../../chain/ports.ts'
 import type { DirectiveToken } from '../../corefile/directive.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
 import { absoluteName, foldName, type Name } from '../../message/name.ts'
@@ -52,9 +52,10 @@ export function weightedSource(
  * Loads the weight file and polls it for changes. If a changed file is invalid, the previous weights stay active.
  * `ports` provides file access, timers, logging and random numbers.
  */
-export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports): Weights {
+export function createWeights({ path, reloadMs }: WeightedSource, ports: DaemonPorts): Weights {
   let table: WeightTable = new Map()
   const file = new FollowedFile()
+  ports.addReloadCheck?.(() => file.isFailing)
   // Returns an error message if the file is invalid. An unreadable file only causes a warning.
   const loadIfChanged = (): string | undefined => {
     // False if the last load could read the file, and its size and modification time are unchanged.
