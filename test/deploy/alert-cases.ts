@@ -102,6 +102,7 @@ const byDaemon: Readonly<Record<RunningName, Readonly<Record<string, Faults>>>> 
     IngressAbsent: absent,
     IngressOutOfTouch: outOfTouch,
     IngressQuarantined: above(`${nginx}_quarantined_ingress`, 1, 0),
+    IngressRejected: above(`${nginx}_rejected_ingress`, 1, 0),
     IngressReloadFailed: above(`${nginx}_config_last_reload_successful`, 0, 1),
     IngressServerErrors: share(`${nginx}_requests`, { status: '200' }, { status: '502' }, 6, 4),
     IngressSlow: slow(`${nginx}_request_duration_seconds`, 10, 2),

@@ -3,14 +3,19 @@
 
 import { createSelfSigned } from './self-signed.ts'
 
+export const fakeIssuer = {
+  organization: 'Acme Co',
+  commonName: 'Kubernetes Ingress Controller Fake Certificate',
+} as const
+
 const yearMs = 365 * 24 * 3600 * 1000
 
 /** Returns the certificate and its key as one PEM text. It is valid for a year from `nowMs` (Unix time). */
 export async function createFakeCertificate(nowMs: number): Promise<string> {
   const { cert, key } = await createSelfSigned({
     subject: [
-      { name: 'organizationName', value: 'Acme Co' },
-      { name: 'commonName', value: 'Kubernetes Ingress Controller Fake Certificate' },
+      { name: 'organizationName', value: fakeIssuer.organization },
+      { name: 'commonName', value: fakeIssuer.commonName },
     ],
     host: 'ingress.local',
     notBeforeMs: nowMs,

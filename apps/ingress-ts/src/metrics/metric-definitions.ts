@@ -47,6 +47,7 @@ interface RegisteredMetrics {
   readonly admissionCostGauges: AdmissionCostGauges
   readonly setOrphans: LazyGauge
   readonly setQuarantined: LazyGauge
+  readonly setRejected: LazyGauge
   readonly setExpiryTimes: LazyGauge
   readonly setCertificateInfo: LazyGauge
   readonly setRejectedSettings: LazyGauge
@@ -111,6 +112,12 @@ export function registerControllerMetrics(metrics: Metrics): RegisteredMetrics {
     'Ingresses that are quarantined because nginx rejects their configuration.',
     [...commonLabelNames, 'namespace', 'ingress'],
   )
+  const setRejected = registerLazyGauge(
+    metrics,
+    'rejected_ingress',
+    'Ingresses that are not served as written because of an error, and are not quarantined.',
+    [...commonLabelNames, 'namespace', 'ingress'],
+  )
   const certificateLabelNames = ['class', 'host', 'namespace', 'secret_name', 'identifier']
   const setExpiryTimes = registerLazyGauge(
     metrics,
@@ -137,6 +144,7 @@ export function registerControllerMetrics(metrics: Metrics): RegisteredMetrics {
     leader,
     setOrphans,
     setQuarantined,
+    setRejected,
     setExpiryTimes,
     setCertificateInfo,
     oldWorkers: gauge('old_workers', 'Workers that a reload has replaced and that still have sessions.'),

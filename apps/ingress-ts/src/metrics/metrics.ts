@@ -5,6 +5,7 @@
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { ReloadCause } from '@kubewire/nginx-gen/internal'
+import { fakeIssuer } from '../certificates/fake-certificate.ts'
 import { registerControllerMetrics } from './metric-definitions.ts'
 import type { SeriesLabels } from './series-table.ts'
 
@@ -45,11 +46,15 @@ export interface ControllerMetrics {
    * applying a change.
    */
   setOrphanIngresses(list: () => readonly OrphanIngressSeries[]): void
-  /** Replaces the expiry times and details of the served certificates. */
-  setCertificates(list: readonly CertificateDetails[]): void
+  /** Replaces the expiry times and details of the served certificates. The fake certificate gets no expiry time. */
+  setCertificates(list: readonly CertificateDetails[], hostsWithFakeCertificate: readonly string[]): void
   /** Sets the Ingresses that are quarantined, that is, excluded because `nginx -t` fails with them. */
-  setQuarantinedIngresses(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
+  setQuarantinedIngresses(list: readonly IngressLabels[]): void
+  /** Sets the other Ingresses that have an error. */
+  setRejectedIngresses(list: readonly IngressLabels[]): void
 }
+
+export type IngressLabels = { readonly namespace: string; readonly ingress: string }
 
 /** The cost of one admission request. */
 export interface AdmissionCost {
@@ -157,7 +162,9 @@ export function createControllerMetrics(
       registered.setQuarantined(() =>
         list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 })),
       ),
-    setCertificates: (list) => {
+    setRejectedIngresses: (list) =>
+      registered.setRejected(() => list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 }))),
+    setCertificates: (list, hostsWithFakeCertificate) => {
       registered.setExpiryTimes(() =>
         list.map((details) => ({
           labels: certificateLabels(details, className),
@@ -165,7 +172,7 @@ export function createControllerMetrics(
         })),
       )
       registered.setCertificateInfo(() =>
-        list.map((details) => ({
+        [...list, ...hostsWithFakeCertificate.map(fakeCertificateDetails)].map((details) => ({
           labels: {
             ...certificateLabels(details, className),
             issuer_common_name: details.issuerCommonName,
@@ -180,8 +187,13 @@ export function createControllerMetrics(
   }
 }
 
+function fakeCertificateDetails(host: string): Omit<CertificateDetails, 'notAfterMs'> {
+  const unknown = { namespace: '', secretName: '', identifier: '', serialNumber: '', publicKeyAlgorithm: '' }
+  return { ...unknown, host, issuerCommonName: fakeIssuer.commonName, issuerOrganization: fakeIssuer.organization }
+}
+
 function certificateLabels(
-  { host, namespace, secretName, identifier }: CertificateDetails,
+  { host, namespace, secretName, identifier }: Omit<CertificateDetails, 'notAfterMs'>,
   className: string,
 ): SeriesLabels {
   return { class: className, host, namespace, secret_name: secretName, identifier }

@@ -4,12 +4,12 @@
 //
 // The data comes from the `Pipeline`, which generates nginx's configuration from the cluster's objects.
 
-import type { KubeObject } from '@kubewire/kube-model'
+import { type KubeObject, objectKey } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
-import type { ControllerMetrics } from '../metrics/metrics.ts'
+import type { ControllerMetrics, IngressLabels } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
-import { createIsSeriesServed, listServedCertificates } from './model-metrics.ts'
+import { createIsSeriesServed, listHostsWithFakeCertificate, listServedCertificates } from './model-metrics.ts'
 import { buildOrphanSeries } from './orphan-ingresses.ts'
 import { isRejectedSetting } from './problem-classes.ts'
 
@@ -48,7 +48,7 @@ export function createClusterMetrics(
     update(model) {
       const { quarantine, outputs } = pipeline
       if (isStale) {
-        metrics.setCertificates(listServedCertificates(model))
+        metrics.setCertificates(listServedCertificates(model), listHostsWithFakeCertificate(model))
         // An orphan is an Ingress with a path that lacks its Service or endpoints. `lastGood` holds the last version of
         // each Ingress that nginx accepted.
         metrics.setOrphanIngresses(() => buildOrphanSeries(model, quarantine.lastGood.ingresses.values()))
@@ -58,10 +58,18 @@ export function createClusterMetrics(
       // Remove the request series and the admission webhook's counters of what is no longer served.
       requestMetrics?.removeObsoleteSeries(isServed)
       metrics.pruneAdmissionCounters((key) => quarantine.lastGood.ingresses.has(key))
-      metrics.setQuarantinedIngresses(quarantine.list('ingress').map(({ ingress }) => ingressLabelsOf(ingress)))
+      const quarantined = quarantine.list('ingress')
+      metrics.setQuarantinedIngresses(quarantined.map(({ ingress }) => ingressLabelsOf(ingress)))
+      const problems = outputs.problems.values()
+      const quarantinedKeys = new Set(quarantined.map(({ key }) => key))
+      metrics.setRejectedIngresses(
+        problems
+          .filter(({ object, severity }) => object.kind === 'Ingress' && severity === 'error')
+          .filter(({ object }) => !quarantinedKeys.has(objectKey(object.namespace, object.name)))
+          .map(({ object }) => ({ namespace: object.namespace ?? '', ingress: object.name })),
+      )
       // A key of the controller's ConfigMap is rejected if its value is invalid, or if `nginx -t` fails with it.
-      const invalidKeys = outputs.problems
-        .values()
+      const invalidKeys = problems
         .filter(isRejectedSetting)
         // The path of such a problem is `data["KEY"]`. Extract the key.
         .map(({ path }) => path.slice('data["'.length, -'"]'.length))
@@ -70,6 +78,6 @@ export function createClusterMetrics(
   }
 }
 
-function ingressLabelsOf({ metadata }: KubeObject): { readonly namespace: string; readonly ingress: string } {
+function ingressLabelsOf({ metadata }: KubeObject): IngressLabels {
   return { namespace: metadata?.namespace ?? '', ingress: metadata?.name ?? '' }
 }

@@ -34,17 +34,25 @@ function addGatewayPaths(paths: Set<string>, model: Model): void {
 /** Returns the details of the certificate of each host, for Ingresses and Gateways. */
 export function listServedCertificates(model: Model): readonly CertificateDetails[] {
   const byId = new Map(model.tls.certificates.map((item) => [item.id, item] as const))
+  return listCertificateIds(model).flatMap(([host, id]) => {
+    const certificate = id === 'default' ? model.tls.defaultCertificate : byId.get(id)
+    return certificate === undefined ? [] : certificateDetails(host, certificate)
+  })
+}
+
+/** Returns the hosts that get the controller's self-signed certificate, because there is no other default. */
+export function listHostsWithFakeCertificate(model: Model): readonly string[] {
+  if (model.tls.defaultCertificate !== undefined) return []
+  return listCertificateIds(model).flatMap(([host, id]) => (id === 'default' ? host : []))
+}
+
+function listCertificateIds(model: Model): readonly (readonly [host: string, id: string])[] {
   // Each element maps hosts to certificate IDs. The first is for the Ingresses, and the others are for Gateway ports.
   const idsByHostMaps = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
   const ofTlsListeners = (model.gateway?.streams ?? [])
     .flatMap(({ termination }) => Object.entries(termination?.certificates ?? {}))
     .flatMap(([host, ids]) => ids.map((id) => [host, id] as const))
-  return [...idsByHostMaps.flatMap((idsByHost) => Object.entries(idsByHost)), ...ofTlsListeners].flatMap(
-    ([host, id]) => {
-      const certificate = id === 'default' ? model.tls.defaultCertificate : byId.get(id)
-      return certificate === undefined ? [] : certificateDetails(host, certificate)
-    },
-  )
+  return [...idsByHostMaps.flatMap((idsByHost) => Object.entries(idsByHost)), ...ofTlsListeners]
 }
 
 /** Extracts the metric labels and the expiry time from one host's certificate. `facts` are its parsed X.509 fields. */

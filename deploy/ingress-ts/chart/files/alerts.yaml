@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: "Ingress {{ $labels.namespace }}/{{ $labels.ingress }} is quarantined because nginx rejects its configuration"
           description: Its last good version is served, if there is one. Its Quarantined Event has nginx's error.
+      - alert: IngressRejected
+        expr: max by (namespace, ingress) (nginx_ingress_controller_rejected_ingress) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Ingress {{ $labels.namespace }}/{{ $labels.ingress }} is not served as written because it has an error"
+          description: Its Warning Events name the error, and say what is served instead.
       - alert: IngressReloadFailed
         expr: nginx_ingress_controller_config_last_reload_successful == 0
         for: 5m
