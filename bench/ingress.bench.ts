@@ -6,6 +6,7 @@
 // `tls` compares a listener that terminates TLS with Traefik; `tls mixed` adds a passthrough listener to its port.
 // `changes [hosts]` compares the cost of a change with that at 100 hosts.
 // `neighbour [blocks]` measures how long a change waits while another namespace keeps nginx reloading.
+// `scrapes [label sets]` measures what scrapes cost, and how long they delay health checks and endpoint changes.
 // `deployments [MiB]` counts reloads and ended sessions under a memory limit; `route-data` compares the CPU time of requests.
 // `sessions` measures the CPU time of 10,000 idle sessions, and how long changes wait while one of them is barred.
 // It needs a limit of 20,000 open files.
@@ -34,6 +35,7 @@ else if (words.includes('sessions')) console.table(await measureDeployments('idl
 else if (words.includes('route-data')) console.table(await measureDeployments('cpu', 0))
 else if (words.includes('changes')) console.table(await measureInNamespace('changes', hosts))
 else if (words.includes('neighbour')) console.table(await measureInNamespace('neighbour', given ?? 1000))
+else if (words.includes('scrapes')) await printScrapes(given === undefined ? [4000, 20_000] : [given])
 else if (words[0] === 'original')
   console.table(await measureInNamespace('original', hosts, [...imageRoots(), ...words.slice(3)]))
 else if (words.includes('start')) console.table(await measureInNamespace('start', hosts))
@@ -42,6 +44,12 @@ else if (words.includes('data')) console.table(await measureForm(hosts, 'data'))
 else if (words.includes('static')) console.table(await measureForm(hosts, 'static'))
 else if (words.includes('kernel')) console.table(await measureKernel(hosts, words.includes('log')))
 else printLibrary()
+
+async function printScrapes(sizes: readonly number[]): Promise<void> {
+  const rows: Record<string, unknown> = {}
+  for (const size of sizes) rows[`${size} label sets`] = await measureInNamespace('scrapes', size)
+  console.table(rows)
+}
 
 function imageRoots(): readonly string[] {
   const roots = words.slice(1, 3).map((root) => resolve(root))

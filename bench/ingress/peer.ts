@@ -6,7 +6,7 @@ import { imageCommand } from '../image-command.ts'
 
 /** `peer`, `gateway` and `tcp` compare with Traefik, which TRAEFIK names or PATH holds; `start` measures starts under hard conditions. */
 export async function measureInNamespace(
-  what: 'peer' | 'start' | 'gateway' | 'tcp' | 'changes' | 'neighbour' | 'original',
+  what: 'peer' | 'start' | 'gateway' | 'tcp' | 'changes' | 'neighbour' | 'scrapes' | 'original',
   hosts: number,
   more: readonly string[] = [],
 ): Promise<unknown> {
