@@ -1,19 +1,22 @@
 // The daemons' metrics, from the code that registers them.
 
-import { createLog, createMetrics, type Metrics } from '@kubewire/daemon-kit'
-import { createApiSilenceMetric } from '@kubewire/daemon-kit/internal'
+import { createLog, type Metrics } from '@kubewire/daemon-kit'
+import { createApiSilenceMetric, createStreamingMetrics, type StreamingMetrics } from '@kubewire/daemon-kit/internal'
 import { metricDefinitions } from '@kubewire/dns-core'
 import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metrics.ts'
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
-import { createRequestMetrics } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'
+import { buildMetricDefinitions, requestLabelNames } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'
 import { registerPackageInfo } from '../../apps/ingress-ts/src/nginx/report-package.ts'
 import { createSessionReporter } from '../../apps/ingress-ts/src/sessions/session-report.ts'
 import { createSpanQueue } from '../../apps/ingress-ts/src/tracing/span-queue.ts'
+import { registerBuildInfo } from '../../apps/kube-proxy-ts/src/metrics/build-info.ts'
 import { createProxyMetrics, registerPacketCounters } from '../../apps/kube-proxy-ts/src/metrics/metrics.ts'
 import { createRestClientMetrics } from '../../apps/kube-proxy-ts/src/metrics/rest-client-metrics.ts'
 import { page, table } from './registry-pages.ts'
 
 type Row = readonly string[]
+
+const ingressLabels = { controller_namespace: '', controller_class: '', controller_pod: '' }
 
 /** The text of `docs/reference/metrics.md`. */
 export function printMetricsPage(): string {
@@ -29,7 +32,7 @@ export function printMetricsPage(): string {
         'kube-proxy-ts',
         ['iptables', 'nftables'].flatMap((mode) => rowsOf(proxyMetrics(mode))),
       ),
-      ...section('ingress-ts', rowsOf(ingressMetrics())),
+      ...section('ingress-ts', [...rowsOf(ingressMetrics()), ...requestMetricRows()]),
     ],
   )
 }
@@ -48,34 +51,46 @@ function rowsOf({ registry }: Metrics): readonly Row[] {
 
 function proxyMetrics(mode: string): Metrics {
   const metrics = createProxyMetrics([], mode, daemonMetrics())
+  registerBuildInfo(metrics.registry, { request: () => Promise.reject() }, createLog({ format: 'json' }))
   createRestClientMetrics(metrics.registry)
   registerPacketCounters(metrics, { ensureCounters: async () => true, readPacketCount: async () => undefined })
   return metrics.registry
 }
 
-function daemonMetrics(): Metrics {
-  const metrics = createMetrics()
+function daemonMetrics(): StreamingMetrics {
+  const metrics = createStreamingMetrics()
   createApiSilenceMetric(metrics)
   return metrics
 }
 
 function ingressMetrics(): Metrics {
   const metrics = daemonMetrics()
-  const labels = { controller_namespace: '', controller_class: '', controller_pod: '' }
+  const labels = ingressLabels
   createControllerMetrics(metrics, labels, '', '')
   registerPackageInfo(metrics)
   createSessionReporter({ metrics, labels, events: { record: () => {} }, pod: { namespace: '', name: '' } })
   registerNginxMetrics(metrics, labels, [{ fetchStubStatus: () => Promise.resolve(''), masterPid: () => undefined }])
   createSpanQueue({ metrics, labels, log: createLog({ format: 'json' }) }, () => undefined)
-  createRequestMetrics(metrics, {
-    labels,
+  return metrics
+}
+
+/** The request metrics are not in the registry. */
+function requestMetricRows(): readonly Row[] {
+  const options = {
+    labels: ingressLabels,
     perHost: true,
-    perUndefinedHost: false,
+    perUndefinedHost: true,
     reportsStatusClasses: false,
     excludedMetrics: [],
     timeBuckets: [],
     lengthBuckets: [],
     sizeBuckets: [],
-  })
-  return metrics
+  }
+  const labels = requestLabelNames(options).join(', ')
+  return buildMetricDefinitions(options).map(({ name, help, histogram }) => [
+    name,
+    histogram ? 'histogram' : 'counter',
+    labels,
+    help,
+  ])
 }

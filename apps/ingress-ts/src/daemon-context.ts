@@ -1,15 +1,13 @@
 // Creates what all parts of the Ingress controller daemon share: the API server connection, the Prometheus metrics, the
 // writer of Kubernetes Events and the shutdown handler.
 
+import { connectCluster, createShutdown, type Log, type Shutdown } from '@kubewire/daemon-kit'
 import {
-  connectCluster,
-  createMetrics,
-  createShutdown,
-  type Log,
-  type Metrics,
-  type Shutdown,
-} from '@kubewire/daemon-kit'
-import { apiClientOptions, createApiSilenceMetric } from '@kubewire/daemon-kit/internal'
+  apiClientOptions,
+  createApiSilenceMetric,
+  createStreamingMetrics,
+  type StreamingMetrics,
+} from '@kubewire/daemon-kit/internal'
 import type { Cluster } from '@kubewire/informer'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { type ControllerLabels, type ControllerMetrics, createControllerMetrics } from './metrics/metrics.ts'
@@ -25,7 +23,7 @@ export interface DaemonContext {
   /** The controller's own Pod. */
   readonly pod: { readonly name: string; readonly namespace: string }
   /** The Prometheus registry, in which any part of the daemon can create metrics. */
-  readonly metrics: Metrics
+  readonly metrics: StreamingMetrics
   /** The labels that identify this controller in metrics. */
   readonly labels: ControllerLabels
   /** Updates the controller's own metrics, such as those of nginx reloads. */
@@ -41,7 +39,7 @@ export async function createDaemonContext(
 ): Promise<DaemonContext> {
   // The limit applies to each shutdown step. It is long because nginx waits for its open connections.
   const shutdown = createShutdown({ log, limitMs: 300_000 })
-  const metrics = createMetrics()
+  const metrics = createStreamingMetrics()
   // `trackContact` wraps the cluster so that its watches update the gauge `kubewire_apiserver_silence_seconds`.
   const trackContact = createApiSilenceMetric(metrics)
   const cluster = trackContact(

@@ -5,7 +5,9 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo, ListenOptions } from 'node:net'
+import { messageOf } from '@kubewire/kube-model/internal'
 import type { Log } from './log.ts'
+import { type StreamedBody, streamBody } from './scrape-reply.ts'
 
 /** The request that a handler receives. */
 export interface EndpointRequest {
@@ -27,6 +29,9 @@ export interface EndpointReply {
   readonly headers?: { readonly [name: string]: string }
   readonly body: string
 }
+
+/** The response to a scrape, which is streamed and may be compressed. */
+export interface ScrapeReply extends EndpointReply, StreamedBody {}
 
 /**
  * Handles the requests of one route. A route that ends in `/` matches every path below it, and the longest match wins,
@@ -123,18 +128,25 @@ async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
+  const logError = (error: unknown): void =>
+    options.log?.error(`http endpoint ${request.url ?? ''}: ${messageOf(error)}`)
   const reply = await replyTo(options, request).catch((error: unknown): EndpointReply => {
-    options.log?.error(`http endpoint ${request.url ?? ''}: ${error instanceof Error ? error.message : String(error)}`)
+    logError(error)
     return { status: 500, body: 'internal error\n' }
   })
   if (response.destroyed) return
+  const headers = { 'content-type': reply.contentType ?? 'text/plain; charset=utf-8', ...reply.headers }
+  response.statusCode = reply.status ?? 200
+  for (const [name, value] of Object.entries(headers)) response.setHeader(name, value)
+  // After a failure, the connection is closed without the last chunk, so the client knows that the body is incomplete.
+  if (isScrapeReply(reply)) return streamBody(request, response, reply).catch(logError)
   const body = Buffer.from(reply.body)
-  response.writeHead(reply.status ?? 200, {
-    'content-type': reply.contentType ?? 'text/plain; charset=utf-8',
-    'content-length': body.length,
-    ...reply.headers,
-  })
+  response.setHeader('content-length', body.length)
   response.end(request.method === 'HEAD' ? undefined : body)
+}
+
+function isScrapeReply(reply: EndpointReply): reply is ScrapeReply {
+  return 'moreText' in reply
 }
 
 async function replyTo(options: EndpointOptions, request: IncomingMessage): Promise<EndpointReply> {

@@ -4,9 +4,18 @@ export { apiClientOptions, apiServerHost, pagedListOptions } from './api-client.
 export { createApiSilenceMetric, type TrackApiServerContact } from './api-contact.ts'
 export { wallClockMs } from './clock.ts'
 export { installDefaultSignalHandlers } from './guard-signals.ts'
+export type { ScrapeReply } from './http-endpoints.ts'
 export { describeImportError } from './import-error.ts'
 export { addressesWithCarrier, readAddressesFromProc } from './local-addresses.ts'
 export { createLogWriter } from './log.ts'
+export { createStreamingMetrics, type StreamingMetrics } from './metrics.ts'
+export {
+  histogramNumbers,
+  linePrefixesOf,
+  printLabelPairs,
+  printMetricHeader,
+  printSeriesLines,
+} from './prometheus-text.ts'
 export { readTextOrEmpty } from './read-text.ts'
 export { isResourceExhaustion, startProgram } from './run-command.ts'
 export { isExpiredWatch, reportWatchFailures, type WatchFailureLog } from './watch-failures.ts'

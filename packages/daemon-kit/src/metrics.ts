@@ -11,6 +11,7 @@ import {
   type HistogramConfiguration,
   Registry,
 } from 'prom-client'
+import type { ScrapeReply } from './http-endpoints.ts'
 
 /** A metrics registry, with functions that create metrics in it. */
 export interface Metrics {
@@ -23,11 +24,26 @@ export interface Metrics {
   readonly contentType: string
 }
 
+/** A registry that also has series that are too many for prom-client, and for one string. */
+export interface StreamingMetrics extends Metrics {
+  /** Adds series to each scrape. `print` returns their text in small parts, and other work may run between those. */
+  addStreamedSeries(print: () => Iterable<string>): void
+  scrape(): Promise<ScrapeReply>
+}
+
 /**
  * Creates a registry with `process_*` metrics for the start time, memory, CPU time and file descriptors, named as in Go
  * programs. It does not use prom-client's global registry.
  */
 export function createMetrics(): Metrics {
+  return createStreamingMetrics()
+}
+
+export function createStreamingMetrics(): StreamingMetrics {
+  const printers: (() => Iterable<string>)[] = []
+  function* streamedText(): Iterable<string> {
+    for (const print of printers) yield* print()
+  }
   const registry = new Registry()
   const registers = [registry]
   addProcessMetrics(registers)
@@ -36,8 +52,14 @@ export function createMetrics(): Metrics {
     counter: (options) => new Counter({ ...options, registers }),
     gauge: (options) => new Gauge({ ...options, registers }),
     histogram: (options) => new Histogram({ ...options, registers }),
-    text: () => registry.metrics(),
+    text: async () => [await registry.metrics(), ...streamedText()].join(''),
     contentType: registry.contentType,
+    addStreamedSeries: (print) => void printers.push(print),
+    scrape: async () => ({
+      contentType: registry.contentType,
+      body: await registry.metrics(),
+      moreText: streamedText(),
+    }),
   }
 }
 

@@ -1,6 +1,7 @@
 // The handlers of `/health`, `/ready` and `/metrics`, which http-servers.ts serves.
 
 import type { EndpointReply } from '@kubewire/daemon-kit'
+import type { ScrapeReply } from '@kubewire/daemon-kit/internal'
 import type { DnsServer, ReadyConfig } from '@kubewire/dns-core'
 import type { HttpPlugin } from './http-socket-specs.ts'
 
@@ -39,10 +40,11 @@ export function createHttpRoutes(state: HttpState): readonly HttpRoute[] {
     return state.isListening ? { body: 'OK' } : { status: 503, body: 'Starting' }
   }
   const contentType = 'text/plain; version=0.0.4; charset=utf-8'
+  const scrape = async (): Promise<ScrapeReply> => ({ contentType, body: await state.metricsText(), moreText: [] })
   return [
     { plugin: 'health', path: '/health', answer: async () => ({ body: 'OK' }) },
     { plugin: 'ready', path: '/ready', answer: ready },
-    { plugin: 'prometheus', path: '/metrics', answer: async () => ({ contentType, body: await state.metricsText() }) },
+    { plugin: 'prometheus', path: '/metrics', answer: scrape },
   ]
 }
 

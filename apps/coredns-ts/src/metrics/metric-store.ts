@@ -2,6 +2,13 @@
 // process has one store. Callers can keep a time series that they have looked up, so that counting a query
 // costs only an addition.
 
+import {
+  histogramNumbers,
+  linePrefixesOf,
+  printLabelPairs,
+  printMetricHeader,
+  printSeriesLines,
+} from '@kubewire/daemon-kit/internal'
 import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
 
 /**
@@ -32,10 +39,6 @@ export interface MetricStore extends MetricsPort {
 
 interface PrintableSeries {
   readonly series: TimeSeries
-  /**
-   * The name and labels of each output line, to which a scrape appends the number. A counter or gauge has one line. A
-   * histogram has one per bucket, followed by the `+Inf` bucket, `_sum` and `_count`.
-   */
   readonly linePrefixes: readonly string[]
 }
 
@@ -124,44 +127,18 @@ function printFamily({ definition, allSeries }: MetricFamily): string {
   const { name, kind, help, labels } = definition
   // COMPAT: as in CoreDNS, an unused metric is omitted if it has labels, and is printed as 0 if it has none.
   if (allSeries.length === 0 && labels.length > 0) return ''
-  let text = `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`
+  let text = printMetricHeader(name, kind, help)
   const printedSeries = allSeries.length === 0 ? [createSeries(definition, [])] : allSeries
   for (const { series, linePrefixes } of printedSeries) {
-    const numbers = kind === 'histogram' ? histogramNumbers(series) : [series.value]
-    for (let line = 0; line < numbers.length; line++) text += `${linePrefixes[line]}${numbers[line]}\n`
+    const { bucketCounts, observationCount, value } = series
+    const numbers = kind === 'histogram' ? histogramNumbers(bucketCounts, observationCount, value) : [value]
+    text += printSeriesLines(linePrefixes, numbers)
   }
   return text
 }
 
-/** Returns the number for each line of a histogram: the cumulative buckets, the `+Inf` bucket, `_sum` and `_count`. */
-function histogramNumbers({ bucketCounts, observationCount, value: sum }: TimeSeries): readonly number[] {
-  const numbers: number[] = []
-  let cumulativeCount = 0
-  for (const bucketCount of bucketCounts) {
-    cumulativeCount += bucketCount
-    numbers.push(cumulativeCount)
-  }
-  numbers.push(observationCount, sum, observationCount)
-  return numbers
-}
-
 function createSeries(definition: MetricDefinition, values: readonly string[]): PrintableSeries {
   const { name, kind, labels, buckets = [] } = definition
-  const pairs = labels.map((label, i) => `${label}="${escapeLabel(values[i] ?? '')}"`)
-  const bucketPrefix = (bound: number | string): string =>
-    `${name}_bucket${printLabelSet([...pairs, `le="${bound}"`])} `
-  const linePrefix = (suffix: string): string => `${name}${suffix}${printLabelSet(pairs)} `
-  const linePrefixes =
-    kind === 'histogram'
-      ? [...[...buckets, '+Inf'].map(bucketPrefix), linePrefix('_sum'), linePrefix('_count')]
-      : [linePrefix('')]
+  const linePrefixes = linePrefixesOf(name, printLabelPairs(labels, values), kind === 'histogram' ? buckets : undefined)
   return { series: emptySeries(definition), linePrefixes }
-}
-
-function printLabelSet(pairs: readonly string[]): string {
-  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
-}
-
-function escapeLabel(text: string): string {
-  return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 }

@@ -6,7 +6,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
-import type { Metrics } from '@kubewire/daemon-kit'
+import type { StreamingMetrics } from '@kubewire/daemon-kit/internal'
 import { addressesWithCarrier, readTextOrEmpty } from '@kubewire/daemon-kit/internal'
 import { parseIp } from '@kubewire/kube-model'
 import {
@@ -117,7 +117,7 @@ export function prepareConfigPaths(flags: IngressFlags, files: NginxFiles, luaDi
 /** Registers the request metrics as the flags specify. Returns `undefined` without `--enable-metrics`. */
 export function registerRequestMetrics(
   flags: IngressFlags,
-  metrics: Metrics,
+  metrics: StreamingMetrics,
   labels: ControllerLabels,
 ): RequestMetrics | undefined {
   if (!flags['enable-metrics']) return undefined

@@ -1,7 +1,8 @@
 // The controller's HTTP server on `--healthz-port`. It serves the health check, `/metrics`, `/build` and `/syncz`,
 // which shows how far nginx has caught up with the cluster.
 
-import { type EndpointHandler, type Endpoints, type Log, type Metrics, serveEndpoints } from '@kubewire/daemon-kit'
+import { type EndpointHandler, type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
+import type { StreamingMetrics } from '@kubewire/daemon-kit/internal'
 import type { NginxControlClient } from '../nginx/data-push.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
 import type { StreamSync } from '../sync/stream-sync.ts'
@@ -11,7 +12,7 @@ export interface HealthParts {
   readonly address: string
   readonly port: number
   readonly healthPath: string
-  readonly metrics: Metrics
+  readonly metrics: StreamingMetrics
   readonly beforeScrape: () => void
   /** The nginx that serves HTTP and HTTPS. */
   readonly nginx: NginxProcess
@@ -42,9 +43,9 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
     log: parts.log,
     routes: {
       [parts.healthPath]: health,
-      '/metrics': async () => {
+      '/metrics': () => {
         parts.beforeScrape()
-        return { contentType: metrics.contentType, body: await metrics.text() }
+        return metrics.scrape()
       },
       '/syncz': () => ({ contentType: 'application/json', body: JSON.stringify(parts.syncProgress()) }),
       '/build': () => ({ contentType: 'application/json', body: JSON.stringify({ name: 'ingress-ts' }) }),

@@ -1,4 +1,4 @@
-import { createMetrics } from '@kubewire/daemon-kit'
+import { createStreamingMetrics } from '@kubewire/daemon-kit/internal'
 import { describe, expect, it } from 'vitest'
 import { createRequestMetrics, type RequestMetricsOptions } from './request-metrics.ts'
 
@@ -38,7 +38,7 @@ async function exposition(
   options: Partial<RequestMetricsOptions>,
   rows: readonly ReturnType<typeof row>[],
 ): Promise<string> {
-  const metrics = createMetrics()
+  const metrics = createStreamingMetrics()
   const requests = createRequestMetrics(metrics, { ...defaults, ...options })
   requests.setKnownHosts(new Set(['tea.example.org', '*.wild.example.org']))
   requests.consumeBatch(rows)
@@ -133,7 +133,7 @@ describe('request metrics', () => {
       'export durations as histograms in seconds',
       {},
       row('tea.example.org', '200'),
-      /request_duration_seconds_bucket\{le="0\.1"/,
+      /request_duration_seconds_bucket\{.*,le="0\.1"\} 1/,
       true,
     ],
   ]
@@ -142,7 +142,7 @@ describe('request metrics', () => {
   })
 
   it('drop the series of deleted Ingresses', async () => {
-    const metrics = createMetrics()
+    const metrics = createStreamingMetrics()
     const requests = createRequestMetrics(metrics, defaults)
     requests.setKnownHosts(new Set(['tea.example.org']))
     requests.consumeBatch([row('tea.example.org', '200')])
@@ -179,3 +179,28 @@ it.each([1, 2, 3])(
     expect(ours(await exposition({}, [...shared.values()]))).toEqual(wanted)
   },
 )
+
+it('prints each series once and each histogram consistently while requests and deletions go on', async () => {
+  const metrics = createStreamingMetrics()
+  const requests = createRequestMetrics(metrics, { ...defaults, perUndefinedHost: true })
+  const rows = ['a.test', 'b.test', 'c.test'].map((host) => row(host, '200'))
+  requests.consumeBatch(rows)
+  let text = ''
+  for (const part of (await metrics.scrape()).moreText) {
+    text += part
+    requests.removeObsoleteSeries(({ host }) => host !== 'a.test')
+    requests.consumeBatch(rows)
+  }
+  const samples = [...text.matchAll(/^(\w+\{.*\}) (\S+)$/gm)].map(([, series, value]) => [series, Number(value)])
+  const values = new Map(samples)
+  expect(values.size).toBe(samples.length)
+  const counts = samples.filter(([series]) => series.includes('_count{'))
+  expect(counts).toHaveLength(7 * rows.length)
+  for (const [series, count] of counts)
+    expect(values.get(series.replace('_count{', '_bucket{').replace(/\}$/, ',le="+Inf"}'))).toBe(count)
+})
+
+it('escapes a quote and a backslash in a path', async () => {
+  const text = await exposition({}, [row('tea.example.org', '200').with(5, '/a"\\d')])
+  expect(text).toContain('path="/a\\"\\\\d"')
+})

@@ -10,7 +10,7 @@
 //
 // Source of names and labels: ingress-nginx 1.15.1 internal/ingress/metric/collectors/socket.go.
 
-import type { Metrics } from '@kubewire/daemon-kit'
+import type { StreamingMetrics } from '@kubewire/daemon-kit/internal'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { ControllerLabels } from './metrics.ts'
 import { createSeriesTable, type RequestMetricDefinition, type SeriesLabels } from './series-table.ts'
@@ -76,10 +76,8 @@ type MeasurementName = keyof typeof measurementIndexes
 
 const prefix = 'nginx_ingress_controller_'
 
-export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOptions): RequestMetrics {
-  const names = ['status', 'method', 'path', 'namespace', 'ingress', 'service', 'canary']
-  const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
-  const table = createSeriesTable(metrics, labelNames, buildMetricDefinitions(options))
+export function createRequestMetrics(metrics: StreamingMetrics, options: RequestMetricsOptions): RequestMetrics {
+  const table = createSeriesTable(metrics, buildMetricDefinitions(options))
   let hosts: KnownHosts = new Set()
   const measurements = new Float64Array(measurementsPerRequest)
   return {
@@ -107,8 +105,12 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   }
 }
 
+export function requestLabelNames(options: RequestMetricsOptions): readonly string[] {
+  return Object.keys(labelsOf([], options, { has: () => true }) ?? {})
+}
+
 /** Returns the request counter and the histograms, except those in `excludedMetrics`. */
-function buildMetricDefinitions(options: RequestMetricsOptions): readonly RequestMetricDefinition[] {
+export function buildMetricDefinitions(options: RequestMetricsOptions): readonly RequestMetricDefinition[] {
   const excluded = new Set(options.excludedMetrics.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
   const histogram = (

@@ -1,7 +1,14 @@
 // A fast store for the request counters and histograms, which all have the same labels. One lookup finds the series of
 // every metric, whereas prom-client would hash the labels again for each metric.
 
-import type { Metrics } from '@kubewire/daemon-kit'
+import {
+  histogramNumbers,
+  linePrefixesOf,
+  printLabelPairs,
+  printMetricHeader,
+  printSeriesLines,
+  type StreamingMetrics,
+} from '@kubewire/daemon-kit/internal'
 
 export type SeriesLabels = { readonly [label: string]: string }
 
@@ -42,14 +49,20 @@ interface MetricCellLayout {
   readonly firstCell: number
 }
 
-/** Registers a metric for each definition. */
+interface LabelSet {
+  readonly labels: SeriesLabels
+  readonly cells: Float64Array
+  /** The printed labels, from the first scrape on. */
+  labelPairs?: string
+}
+
+/** Adds a metric for each definition to the scrapes of `metrics`. */
 export function createSeriesTable(
-  { registry }: Metrics,
-  labelNames: readonly string[],
+  metrics: StreamingMetrics,
   definitions: readonly RequestMetricDefinition[],
 ): SeriesTable {
   // Keyed by the label values, joined with newlines.
-  const series = new Map<string, { readonly labels: SeriesLabels; readonly cells: Float64Array }>()
+  const series = new Map<string, LabelSet>()
   const layouts: MetricCellLayout[] = []
   let cellCount = 0
   for (const { name, help, histogram } of definitions) {
@@ -58,18 +71,14 @@ export function createSeriesTable(
     // The two extra cells are the +Inf bucket and the sum.
     cellCount += buckets.length + 2
   }
-  for (const layout of layouts) {
-    const { name, help } = layout
-    const type = layout.measurementIndex === undefined ? 'counter' : 'histogram'
-    const get = async (): Promise<object> => ({
-      name,
-      help,
-      type,
-      values: [...series.values()].flatMap(({ labels, cells }) => samplesOf(layout, labels, cells)),
-    })
-    // prom-client prints any object that has such a `get` method, although its types allow only its own classes.
-    registry.registerMetric({ name, help, type, labelNames, get } as never)
-  }
+  metrics.addStreamedSeries(function* () {
+    // A copy, because a label set that is removed and added again during the scrape would come up twice in the map.
+    const labelSets = [...series.values()]
+    for (const layout of layouts) {
+      yield printMetricHeader(layout.name, layout.measurementIndex === undefined ? 'counter' : 'histogram', layout.help)
+      for (const labelSet of labelSets) yield printSeries(layout, labelSet)
+    }
+  })
   return {
     observerOf: (labels) => {
       const key = Object.values(labels).join('\n')
@@ -104,26 +113,15 @@ function observe(layouts: readonly MetricCellLayout[], cells: Float64Array, meas
   }
 }
 
-/** Returns one metric's samples for a label set, in prom-client's format. A histogram without observations has none. */
-function samplesOf(
-  { name, measurementIndex, buckets, firstCell }: MetricCellLayout,
-  labels: SeriesLabels,
-  cells: Float64Array,
-): readonly object[] {
-  if (measurementIndex === undefined) return [{ labels, value: cells[firstCell] }]
-  // prom-client prints both `sharedLabels` and `labels`, so the label set need not be copied for each bucket.
-  const sample = (suffix: string, value = 0, extraLabels = {}): object => ({
-    metricName: name + suffix,
-    labels: extraLabels,
-    sharedLabels: labels,
-    value,
-  })
-  const bucketSamples: object[] = []
-  let cumulativeCount = 0
-  for (let bucket = 0; bucket <= buckets.length; bucket++) {
-    cumulativeCount += cells[firstCell + bucket] ?? 0
-    bucketSamples.push(sample('_bucket', cumulativeCount, { le: buckets[bucket] ?? '+Inf' }))
-  }
-  if (cumulativeCount === 0) return []
-  return [...bucketSamples, sample('_sum', cells[firstCell + buckets.length + 1]), sample('_count', cumulativeCount)]
+/** Returns the lines of one metric for a label set. A histogram without observations has none. */
+function printSeries({ name, measurementIndex, buckets, firstCell }: MetricCellLayout, labelSet: LabelSet): string {
+  const { labels, cells } = labelSet
+  labelSet.labelPairs ??= printLabelPairs(Object.keys(labels), Object.values(labels))
+  const infinityCell = firstCell + buckets.length
+  const bucketCounts = cells.subarray(firstCell, infinityCell)
+  const count = bucketCounts.reduce((sum, bucketCount) => sum + bucketCount, cells[infinityCell] ?? 0)
+  if (measurementIndex === undefined) return printSeriesLines(linePrefixesOf(name, labelSet.labelPairs), [count])
+  if (count === 0) return ''
+  const numbers = histogramNumbers(bucketCounts, count, cells[infinityCell + 1] ?? 0)
+  return printSeriesLines(linePrefixesOf(name, labelSet.labelPairs, buckets), numbers)
 }

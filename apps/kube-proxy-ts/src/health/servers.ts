@@ -2,6 +2,7 @@
 // that retries binding their addresses.
 
 import { type Clock, type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
+import type { ScrapeReply } from '@kubewire/daemon-kit/internal'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import { configurationData } from '@kubewire/iptables-gen/config'
 import { splitHostPort } from '@kubewire/iptables-gen/internal'
@@ -69,7 +70,12 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
   const startSeconds = performance.timeOrigin / 1000
   const startTimeHeader = { 'Process-Start-Time-Unix': String(Math.floor(startSeconds)) }
   const { contentType } = metrics.registry
-  const scrape = async () => ({ contentType, headers: startTimeHeader, body: await metrics.registry.text() })
+  const scrape = async (): Promise<ScrapeReply> => ({
+    contentType,
+    headers: startTimeHeader,
+    body: await metrics.registry.text(),
+    moreText: [],
+  })
   const headers = { 'X-Content-Type-Options': 'nosniff' }
   // This server's own `/healthz` has one check, `ping`, which always passes. `/metrics/slis` reports how often it ran.
   let pings = 0
