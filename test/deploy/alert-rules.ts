@@ -1,7 +1,7 @@
 // Runs the charts' alerts through promtool. The series and their labels are those that the daemons exported; a case only
 // sets their values. All three daemons are scraped under one job, as with Pod annotations, and exactly one alert may fire.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { runProgram } from '../harness/process.ts'
 import { type AlertCase, type Change, healthyValues, type Outage } from './alert-cases.ts'
@@ -19,6 +19,8 @@ export const alertFiles: readonly string[] = daemonNames.map((name) =>
   resolve(import.meta.dirname, `../../deploy/${name}/chart/files/alerts.yaml`),
 )
 const rulesText = alertFiles.map((file) => readFileSync(file, 'utf8')).join('')
+/** Includes the name of each metric that a rule reads. */
+export const wordsOfRules: ReadonlySet<string> = new Set(rulesText.match(/\w+/g))
 
 export function alertNames(): string[] {
   return rulesText.match(/(?<=- alert: ).*/g) ?? []
@@ -46,8 +48,13 @@ export async function runAlertCases(
       [],
     ),
   ]
-  const file = join(directory, 'alert-tests.json')
-  writeFileSync(file, JSON.stringify({ rule_files: alertFiles, evaluation_interval: '3m', tests }))
+  return runRuleTests(tests, directory)
+}
+
+/** Resolves to promtool's output. */
+export async function runRuleTests(tests: readonly object[], directory: string, files = alertFiles): Promise<string> {
+  const file = join(mkdtempSync(join(directory, 'alerts-')), 'tests.json')
+  writeFileSync(file, JSON.stringify({ rule_files: files, evaluation_interval: '3m', tests }))
   const { stdout, stderr } = await runProgram({
     program: 'promtool',
     args: ['test', 'rules', file],
@@ -60,12 +67,11 @@ export async function runAlertCases(
 function healthySeries(daemon: RunningName, text: string): readonly Series[] {
   const target = { job: 'pods', instance: daemon }
   const series: Series[] = [{ metric: 'up', labels: target, values: '1x90' }]
-  const named = new Set(rulesText.match(/\w+/g))
   const firstOf = new Map<string, string>()
   // Sorted, because a rule may join two metrics, and the IP family that was synced first comes first in each.
   const sorted = text.split('\n').sort().join('\n')
   for (const [, metric = '', inside = ''] of sorted.matchAll(/^(\w+)(?:\{(.*)\})? \S+$/gm)) {
-    if (!named.has(metric) || metric === 'up') continue
+    if (!wordsOfRules.has(metric) || metric === 'up') continue
     const identity = inside.replace(/,?\ble="[^"]*"/, '')
     if (!firstOf.has(metric)) firstOf.set(metric, identity)
     if (firstOf.get(metric) !== identity) continue

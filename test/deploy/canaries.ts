@@ -41,10 +41,11 @@ export function leaksIn(text: string, forbidden: readonly string[]): readonly st
 export function makePair(
   host: string,
   keyType = ['ec', '-pkeyopt', 'ec_paramgen_curve:P-256'],
+  days = 2,
 ): { readonly cert: string; readonly key: string } {
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-pair-'))
   const [cert, key] = [join(dir, 'cert'), join(dir, 'key')]
-  const words = ['req', '-x509', '-newkey', ...keyType, '-nodes', '-days', '2']
+  const words = ['req', '-x509', '-newkey', ...keyType, '-nodes', '-days', String(days)]
   const names = ['-subj', `/CN=${host}`, '-addext', `subjectAltName=DNS:${host}`, '-keyout', key, '-out', cert]
   execFileSync('openssl', [...words, ...names], { stdio: 'ignore' })
   const pair = { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }

@@ -48,10 +48,22 @@ export const metricsPorts: Readonly<Record<RunningName, number>> = {
   'ingress-ts': 10_254,
 }
 
+export interface RunOptions {
+  /** The daemons to start; default: all. */
+  readonly names?: readonly RunningName[]
+  /** Runs before a daemon starts, and may edit its configuration in `dir`. Returns further arguments. */
+  readonly prepare?: (
+    name: RunningName,
+    place: Pick<Place, 'dir' | 'netns'>,
+    api: MiniApiServer,
+  ) => Promise<readonly string[]>
+}
+
 /** Starts them; settles when all are ready. */
 export async function startRunningDaemons(
   pair: Place['pair'],
   proxyMode: Place['proxyMode'] = 'iptables',
+  { names = daemonNames, prepare }: RunOptions = {},
 ): Promise<RunningDaemons> {
   const dir = mkdtempSync(join(tmpdir(), 'kubewire-running-'))
   // nginx's workers are another user, and send the request metrics to a socket in there.
@@ -69,8 +81,8 @@ export async function startRunningDaemons(
     const echo = await startEchoServer(netns, [{ name: 'one', protocol: 'http', address: backendAddress, port: 8080 }])
     closers.push(() => echo.close())
     const entries: (readonly [RunningName, WatchedDaemon])[] = []
-    for (const [at, name] of daemonNames.entries()) {
-      const daemon = await startOne(name, 6443 + at, { dir, netns, pair, proxyMode, closers })
+    for (const [at, name] of names.entries()) {
+      const daemon = await startOne(name, 6443 + at, { dir, netns, pair, proxyMode, closers }, prepare)
       entries.push([name, daemon])
     }
     return { netns, dir, daemons: Object.fromEntries(entries) as RunningDaemons['daemons'], close }
@@ -92,6 +104,7 @@ async function startOne(
   name: RunningName,
   port: number,
   { dir, netns, pair, proxyMode, closers }: Place,
+  prepare: RunOptions['prepare'],
 ): Promise<WatchedDaemon> {
   const rights: NeededRight[] = []
   const selectedFields = new Set<string>()
@@ -118,7 +131,7 @@ async function startOne(
   const program = await startDaemon({
     daemon: name,
     netns,
-    args,
+    args: [...args, ...((await prepare?.(name, { dir, netns }, api)) ?? [])],
     env: { POD_NAME: 'controller-0', POD_NAMESPACE: 'ingress' },
     readyLimitMs: 60_000,
     isReady: async () => (await netns.run('curl', ['-sf', '--max-time', '2', readyUrl])).exitCode === 0,

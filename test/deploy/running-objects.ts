@@ -55,7 +55,7 @@ export function runningObjects(): readonly KubeObject[] {
   ]
 }
 
-function oneIngress(
+export function oneIngress(
   name: string,
   to: string,
   annotations: Readonly<Record<string, string>>,

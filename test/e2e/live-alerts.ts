@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { endpointSlice } from '@kubewire/kube-model/testing'
 import { alertFiles } from '../deploy/alert-rules.ts'
 import { makePair } from '../deploy/canaries.ts'
+import { lockTable, makeHealthy } from '../deploy/incident-run.ts'
 import { daemonNames, metricsPorts, type RunningDaemons, startRunningDaemons } from '../deploy/running-daemons.ts'
 import { backendAddress, runningObjects } from '../deploy/running-objects.ts'
 import { say } from './results.ts'
@@ -40,7 +41,7 @@ const faultsByMode: Readonly<Record<'iptables' | 'nftables', readonly Fault[]>> 
     },
     {
       name: 'a failing iptables-restore',
-      cause: (run) => lockTable(run, 'nat'),
+      cause: (run) => failSyncs(run, 'nat'),
       raises: ['ServiceProxyRestoreFails'],
       mayRaise: staleRules,
     },
@@ -63,7 +64,7 @@ const faultsByMode: Readonly<Record<'iptables' | 'nftables', readonly Fault[]>> 
   nftables: [
     {
       name: 'a failing nft',
-      cause: (run) => lockTable(run, 'kube-proxy'),
+      cause: (run) => failSyncs(run, 'kube-proxy'),
       raises: ['ServiceProxyNftFails'],
       mayRaise: staleRules,
     },
@@ -81,7 +82,7 @@ export async function checkLiveAlerts(): Promise<void> {
     say(`alerts under Prometheus, with the proxy in ${mode} mode`)
     const run = await startRunningDaemons(makePair('tea.example.org'), mode)
     try {
-      makeHealthy(run)
+      for (const name of daemonNames) makeHealthy(run.daemons[name].api)
       await startPrometheus(run)
       await eventually(async () => assert.deepEqual(await activeAlerts(run), []), 60)
       await sleep(10_000)
@@ -116,21 +117,6 @@ async function causeInTurn(run: RunningDaemons, faults: readonly Fault[]): Promi
   }
 }
 
-/** The run starts with objects that are broken on purpose, and with a certificate that is about to expire. */
-function makeHealthy({ daemons }: RunningDaemons): void {
-  const { api } = daemons['ingress-ts']
-  for (const { metadata } of api.list('Ingress'))
-    if (metadata?.name !== 'users') api.delete('Ingress', metadata?.name ?? '', 'shop')
-  const settings = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
-  api.put({
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: 'controller', namespace: 'ingress' },
-    data: settings,
-  })
-  daemons['kube-proxy-ts'].api.delete('Service', 'local', 'shop')
-}
-
 async function startPrometheus({ dir, netns }: RunningDaemons): Promise<void> {
   const targets = daemonNames.map((name) => `127.0.0.1:${metricsPorts[name]}`)
   const configuration = {
@@ -156,13 +142,7 @@ async function activeAlerts({ netns }: RunningDaemons): Promise<readonly string[
   return data.alerts.map(({ labels }: { labels: { alertname: string } }) => labels.alertname)
 }
 
-/** The kernel lets nobody else change a table that a running process owns. */
-async function lockTable({ netns, daemons }: RunningDaemons, table: string): Promise<void> {
-  const owner = netns.start({ program: 'nft', args: ['-i'] })
-  owner.write(`delete table ip ${table}; add table ip ${table} { flags owner; }\n`)
-  await eventually(
-    async () => assert.match(await netns.mustRun('nft', ['list', 'table', 'ip', table]), /flags owner/),
-    30,
-  )
+async function failSyncs({ netns, daemons }: RunningDaemons, table: string): Promise<void> {
+  await lockTable(netns, table)
   daemons['kube-proxy-ts'].api.apply(endpointSlice('shop/tea', [backendAddress, '10.20.3.5']))
 }

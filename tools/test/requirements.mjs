@@ -23,7 +23,7 @@ const packagesByPath = [
   [/^test\/ingress\/transparency/, ['gunicorn', 'php-fpm']],
   [/^test\/ingress\/tls-termination/, ['redis-server', 'redis-tools']],
   [/^test\/deploy\/launch/, ['libcap2-bin']],
-  [/^test\/deploy\/running/, ['prometheus']],
+  [/^test\/deploy\/(?:running|incidents)/, ['prometheus']],
   [/^test\/packages\/newcomer/, ['sudo']],
   [/^test\/ui\//, ['chromium']],
 ]
