@@ -2,14 +2,15 @@
 // the nginx configuration is generated. Secrets are loaded on demand: the first lookup of one in the snapshot finds
 // nothing, and starts fetching it. From then on, that Secret counts as "referenced".
 
+import type { Log } from '@kubewire/daemon-kit'
 import { pagedListOptions } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
-  createInformerFactory,
   type Informer,
   type InformerEvent,
+  type Resource,
+  type Scope,
   transformed,
-  type WatchError,
 } from '@kubewire/informer'
 import {
   ConfigMaps,
@@ -38,6 +39,7 @@ import { isSameIngress } from '@kubewire/nginx-gen/quarantine'
 import { EMPTY, map, merge, mergeMap, type Observable, Subject } from 'rxjs'
 import type { GatewayObjects } from './gateway-objects.ts'
 import { mayListIngressClassesAtStartup, waitForIngressClassAccess } from './ingress-class-access.ts'
+import { createLoggingInformer } from './logging-informer.ts'
 import { withLastMainConfigMap } from './main-config-map.ts'
 import { createReferencedSecrets } from './referenced-secrets.ts'
 
@@ -55,7 +57,7 @@ export interface ClusterStateOptions {
   readonly mainConfigMap: string
   /** Also called for a ConfigMap of headers that the main one names. */
   readonly onMainConfigMapDeleted: (configMap: ConfigMap) => void
-  readonly onError: (error: WatchError) => void
+  readonly log: Log
   /** Called when RBAC starts to allow listing IngressClasses, after forbidding it at startup. */
   readonly onIngressClassesAllowed: () => void
 }
@@ -94,35 +96,36 @@ export interface ClusterState {
 
 /** Starts the informers. Wait for `synced` before using the snapshot. */
 export async function createClusterState(options: ClusterStateOptions): Promise<ClusterState> {
-  const { cluster, namespace, gatewayObjects } = options
-  // `pagedListOptions` loads the initial objects with a paged list, which the API server can compress.
-  const factory = createInformerFactory(cluster, pagedListOptions)
-  factory.errors$.subscribe(options.onError)
+  const { cluster, namespace, gatewayObjects, log } = options
+  const started: Pick<Informer<KubeObject>, 'synced' | 'close'>[] = []
+  const watch = <T extends KubeObject>(resource: Resource<T>, scope: Scope, more = {}): Informer<T> => {
+    // `pagedListOptions` loads the initial objects with a paged list, which the API server can compress.
+    const source = cluster.source(resource, scope)
+    const informer = createLoggingInformer(resource.kind, source, log, { ...pagedListOptions, ...more })
+    started.push(informer)
+    return informer.start()
+  }
   const scope = namespace === undefined ? {} : { namespace }
   const resyncOptions = options.resyncPeriodMs > 0 ? { resyncPeriodMs: options.resyncPeriodMs } : {}
   // The keys are the plural resource names that `resourceVersions` reports.
   const informers = {
-    ingresses: factory.informer(ingressesWithKind, { ...scope, ...resyncOptions }),
-    services: factory.informer(Services, scope),
-    endpointslices: factory.informer(EndpointSlices, scope),
+    ingresses: watch(ingressesWithKind, scope, resyncOptions),
+    services: watch(Services, scope),
+    endpointslices: watch(EndpointSlices, scope),
     // `OWNER!=TILLER` skips the release data of Helm 2, as in ingress-nginx 1.15 store.go.
-    configmaps: factory.informer(ConfigMaps, { ...scope, labelSelector: 'OWNER!=TILLER' }),
-    ...(options.watchesNamespaces
-      ? { namespaces: factory.informer(Namespaces, { labelSelector: 'OWNER!=TILLER' }) }
-      : {}),
+    configmaps: watch(ConfigMaps, { ...scope, labelSelector: 'OWNER!=TILLER' }),
+    ...(options.watchesNamespaces ? { namespaces: watch(Namespaces, { labelSelector: 'OWNER!=TILLER' }) } : {}),
   }
   const configMaps = withLastMainConfigMap(informers.configmaps, options.mainConfigMap, options.onMainConfigMapDeleted)
-  const secrets = createReferencedSecrets({ cluster, namespace, onError: options.onError })
-  // Start first, so that the initial lists load during the IngressClass permission check.
-  factory.start()
+  const secrets = createReferencedSecrets({ cluster, namespace, log })
+  // The initial lists load during this check.
   const hasIngressClasses = await mayListIngressClassesAtStartup(cluster)
   // The IngressClass informer may start later than the others, so its changes go through a Subject.
   let ingressClassInformer: Informer<IngressClass> | undefined
   const ingressClassChanges = new Subject<StateChange>()
   const watchIngressClasses = (): Informer<IngressClass> => {
-    ingressClassInformer = factory.informer(IngressClasses)
+    ingressClassInformer = watch(IngressClasses, {})
     changesOf('ingressClasses', ingressClassInformer).subscribe(ingressClassChanges)
-    factory.start()
     return ingressClassInformer
   }
   const closing = new AbortController()
@@ -170,11 +173,11 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
     dropUnreferencedSecrets: secrets.dropUnreferenced,
     unfetchedSecrets: secrets.unreadKeys,
     synced: async () => {
-      await Promise.all([factory.synced(), secrets.synced(), gatewayObjects?.synced()])
+      await Promise.all([...started, secrets, gatewayObjects].map((one) => one?.synced()))
     },
     close: async () => {
       closing.abort()
-      await Promise.all([factory.close(), secrets.close(), gatewayObjects?.close()])
+      await Promise.all([...started, secrets, gatewayObjects].map((one) => one?.close()))
     },
   }
 }

@@ -8,10 +8,8 @@
 // reading them, and that must not block the others.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
-import { isExpiredWatch } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
-  createInformer,
   discoverGatewayKinds,
   type Informer,
   type InformerEvent,
@@ -30,6 +28,7 @@ import {
 import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
 import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { firstValueFrom, type Observable, Subject } from 'rxjs'
+import { createLoggingInformer } from './logging-informer.ts'
 
 /**
  * Identifies a changed object by its collection (`kind`, such as `gateways`) and `key`. `previousIfSameConfig` is the
@@ -78,16 +77,12 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   const startupUnblocked = new Promise<void>((resolve) => {
     unblockStartup = resolve
   })
-  const logError = (error: Error): void => {
-    if (!signal.aborted && !isExpiredWatch(error))
-      log.warn('failed to read Gateway API objects, retrying', { error: error.message })
-  }
   const onError = (error: Error): void => {
-    logError(error)
     // Do not hold up the controller's startup for kinds that are forbidden or missing.
     if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) unblockStartup()
   }
-  const namespaces = createInformer(cluster.source(Namespaces), { onError })
+  const namespaces = createLoggingInformer('Namespace', cluster.source(Namespaces), log)
+  namespaces.errors$.subscribe(onError)
   let isNamespacesPublished = false
 
   const publishSynced = (): void => {
@@ -114,10 +109,10 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   const watchKind = (kind: GatewayKind, version: string): Promise<unknown> => {
     // The store of a closed informer stays readable, so its last objects are served until the new one has synced.
     void watched.get(kind)?.informer.close()
-    const informer = createKindInformer(cluster, kind, version, namespace)
+    const informer = createKindInformer(cluster, kind, version, namespace, log)
     watched.set(kind, { kind, version, informer })
     const isStreamKind = isStreamRouteKind(kind)
-    informer.errors$.subscribe(isStreamKind ? logError : onError)
+    if (!isStreamKind) informer.errors$.subscribe(onError)
     informer.errors$.subscribe(({ status }) => status?.code === 404 && notFound.add(kind))
     const needed = isStreamKind ? [informer] : [informer, namespaces]
     const synced = Promise.all(needed.map((one) => one.start().synced())).then(publishSynced)
@@ -125,16 +120,24 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   }
   // The result of `watchKind` for each kind.
   const starts = new Map<GatewayKind, Promise<unknown>>()
+  let lastDiscoveryError: string | undefined
+  const onDiscoveryError = (error: Error): void => {
+    if (!signal.aborted && error.message !== lastDiscoveryError)
+      log.warn('failed to discover the Gateway API kinds, retrying', { error: error.message })
+    lastDiscoveryError = error.message
+    onError(error)
+  }
   const discover = async (): Promise<void> => {
     for (const [kind, version] of await discoverGatewayKinds(cluster)) {
       const isOutdated = notFound.delete(kind) && watched.get(kind)?.version !== version
       if (!signal.aborted && (isOutdated || !watched.has(kind))) starts.set(kind, watchKind(kind, version))
     }
+    lastDiscoveryError = undefined
     void Promise.all(starts.values()).then(unblockStartup)
   }
   const discoverUntilClosed = async (): Promise<void> => {
     while (!signal.aborted) {
-      if (notFound.size > 0 || watched.size < Object.keys(gatewayKinds).length) await discover().catch(onError)
+      if (notFound.size > 0 || watched.size < Object.keys(gatewayKinds).length) await discover().catch(onDiscoveryError)
       await systemClock.sleep(discoveryIntervalMs, signal)
     }
   }
@@ -167,13 +170,14 @@ function createKindInformer(
   kind: GatewayKind,
   version: string,
   namespace: string | undefined,
+  log: Log,
 ): Informer<GatewayRoute> {
   // Items of a list response lack `apiVersion` and `kind`, which a status update needs.
   const resource = transformed(
     gatewayResource(kind, version),
     (item): GatewayRoute => ({ ...item, apiVersion: `${gatewayGroup}/${version}`, kind }),
   )
-  return createInformer(cluster.source(resource, namespace === undefined ? {} : { namespace }))
+  return createLoggingInformer(kind, cluster.source(resource, namespace === undefined ? {} : { namespace }), log)
 }
 
 function changeOf(kind: GatewayKind, event: InformerEvent<GatewayRoute>): GatewayChange {

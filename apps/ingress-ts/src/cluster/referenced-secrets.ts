@@ -4,12 +4,14 @@
 // Changes are detected by a metadata-only watch of all Secrets. If RBAC forbids that, each Secret is watched by name,
 // which `resourceNames` can allow.
 
-import { type Cluster, createInformer, type Informer, type WatchError } from '@kubewire/informer'
+import type { Log } from '@kubewire/daemon-kit'
+import type { Cluster, Informer, WatchError } from '@kubewire/informer'
 import { Secrets } from '@kubewire/informer/resources'
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey, type Secret } from '@kubewire/kube-model'
 import { type Observable, Subject } from 'rxjs'
 import { createSecretFetcher, type SecretFetcher } from './fetch-secret.ts'
 import { limitByNamespace } from './limit-parallel.ts'
+import { createLoggingInformer } from './logging-informer.ts'
 import { type SecretMetadataWatch, watchSecretMetadata } from './secret-metadata.ts'
 import { countsAsMissing, type FailedSecretRead } from './unreadable-secret.ts'
 
@@ -17,7 +19,7 @@ export interface ReferencedSecretsOptions {
   readonly cluster: Cluster
   /** The only namespace to read Secrets from, or `undefined` for all. */
   readonly namespace: string | undefined
-  readonly onError: (error: WatchError) => void
+  readonly log: Log
 }
 
 /** The cache of referenced Secrets. */
@@ -252,7 +254,7 @@ class SecretReader {
 
   #handleFailure(entry: SecretEntry, error: WatchError, earlierFailures: number): void {
     if (this.#isClosed) return
-    this.#options.onError(error)
+    this.#options.log.warn('API request failed, retrying', { kind: 'Secret', error: error.message })
     // If this namespace is read by list, the 403 that caused that may have been temporary. Try GET again next time.
     this.#fetcher.forgetForbiddenGet(entry.namespace)
     const failedRead = {
@@ -288,9 +290,8 @@ class SecretReader {
 
   #watchByName(entry: SecretEntry): void {
     const scope = { namespace: entry.namespace, fieldSelector: `metadata.name=${entry.name}` }
-    const watch = createInformer(this.#options.cluster.source(Secrets, scope))
+    const watch = createLoggingInformer('Secret', this.#options.cluster.source(Secrets, scope), this.#options.log)
     entry.watch = watch
-    watch.errors$.subscribe(this.#options.onError)
     watch.changes$.subscribe(() => this.#storeResult(entry, watch.store.get(entry.name, entry.namespace)))
     watch.start()
   }

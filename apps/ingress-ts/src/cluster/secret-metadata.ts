@@ -2,16 +2,17 @@
 // learns which ones have changed. If the watch is forbidden (403), the cache is notified and watches Secrets by name
 // instead. This watch is still retried, because an API server that is starting forbids everything for a moment.
 
-import { systemClock } from '@kubewire/daemon-kit'
-import { type Cluster, createInformer, type Informer, type WatchError } from '@kubewire/informer'
+import { type Log, systemClock } from '@kubewire/daemon-kit'
+import type { Cluster, Informer } from '@kubewire/informer'
 import { Secrets } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
+import { createLoggingInformer } from './logging-informer.ts'
 
 /** The scope of the watch, and its callbacks. */
 export interface SecretMetadataOptions {
   readonly cluster: Cluster
   readonly namespace: string | undefined
-  readonly onError: (error: WatchError) => void
+  readonly log: Log
   /** Called with the metadata of a Secret that was added, updated or deleted. */
   readonly onEvent: (object: KubeObject) => void
   /** Called with true when the watch has synced, and with false when it is found to be forbidden. */
@@ -34,7 +35,7 @@ const maxDenialGapMs = 2 * maxRetryMs
 export function watchSecretMetadata({
   cluster,
   namespace,
-  onError,
+  log,
   onEvent,
   onAccessDetermined,
 }: SecretMetadataOptions): SecretMetadataWatch {
@@ -46,11 +47,10 @@ export function watchSecretMetadata({
   let timer: NodeJS.Timeout | undefined
   let retryMs = 1000
   const start = (): Informer<KubeObject> => {
-    const newInformer = createInformer(cluster.source<KubeObject>(Secrets as never, scope))
+    const newInformer = createLoggingInformer('Secret', cluster.source<KubeObject>(Secrets as never, scope), log)
     let denials = 0
     let deniedAtMs = 0
     newInformer.errors$.subscribe((error) => {
-      onError(error)
       if (error.status?.code !== 403) return
       if (systemClock.nowMs() - deniedAtMs > maxDenialGapMs) denials = 0
       denials++

@@ -70,7 +70,7 @@ describe('the Secret cache', () => {
     const cluster = createCluster(denied)
     cluster.of('secrets').add({ metadata: { namespace: 'shop', name: 'other' }, data: 'private' })
     cluster.of('secrets').add(secret('first'))
-    const secrets = createReferencedSecrets({ cluster, namespace, onError() {} })
+    const secrets = createReferencedSecrets({ cluster, namespace, log: { info() {}, warn() {} } })
     onTestFinished(secrets.close)
     expect(await isResolved(secrets.synced(), 10)).toBe(true)
     const read = async (ms) => {
@@ -234,24 +234,25 @@ describe('the Secret cache', () => {
 
 describe('the cluster state', () => {
   async function start(denied, version = 'v1') {
-    const [cluster, onIngressClassesAllowed, onError] = [createCluster(denied), vi.fn(), vi.fn()]
+    const [cluster, onIngressClassesAllowed] = [createCluster(denied), vi.fn()]
+    const log = { info: vi.fn(), warn: vi.fn() }
     const onMainConfigMapDeleted = vi.fn()
     cluster.versions[0] = version
     cluster.kinds.push('Gateway', 'HTTPRoute', 'BackendTLSPolicy', 'TCPRoute')
-    const gatewayObjects = watchGatewayObjects(cluster, 'shop', { info() {}, warn() {} })
+    const gatewayObjects = watchGatewayObjects(cluster, 'shop', log)
     const starting = createClusterState({
       cluster,
       gatewayObjects,
       namespace: 'shop',
       mainConfigMap: 'shop/main',
       onMainConfigMapDeleted,
-      onError,
+      log,
       onIngressClassesAllowed,
     })
     await after(1100)
     const state = await starting
     onTestFinished(state.close)
-    return { cluster, state, onIngressClassesAllowed, onMainConfigMapDeleted }
+    return { cluster, state, log, onIngressClassesAllowed, onMainConfigMapDeleted }
   }
 
   it.each(['ingresses', 'ingressclasses', 'metadata', 'discovery', 'backendtlspolicies'])(
@@ -266,6 +267,28 @@ describe('the cluster state', () => {
       expect([cluster.openWatches(), vi.getTimerCount()]).toEqual([0, 0])
     },
   )
+
+  it.each([
+    ['services', 'Service'],
+    ['metadata', 'Secret'],
+    ['httproutes', 'HTTPRoute'],
+    ['tcproutes', 'TCPRoute'],
+    ['namespaces', 'Namespace'],
+  ])('logs five minutes of failing requests for %s once, and then the recovery', async (name, kind) => {
+    const { cluster, log } = await start({ [name]: 500 })
+    const recoveries = () => log.info.mock.calls.filter(([message]) => message === 'watching again')
+    await after(300_000)
+    expect([log.warn.mock.calls.map(([, fields]) => fields.kind), recoveries()]).toEqual([[kind], []])
+    cluster.denied[name] = 0
+    await after(70_000)
+    expect(recoveries()).toEqual([['watching again', { kind }]])
+  })
+
+  it('logs a repeated failure of the discovery once', async () => {
+    const { log } = await start({ discovery: 500 })
+    await after(300_000)
+    expect(log.warn).toHaveBeenCalledOnce()
+  })
 
   it.each([
     ['backendtlspolicies', false],

@@ -1,7 +1,6 @@
 // The step of the controller's startup that starts tracking the changing inputs of the nginx configuration: Kubernetes
 // objects, the addresses of DNS names, and the TCP and UDP ports that nginx cannot bind (busy ports).
 
-import { isExpiredWatch } from '@kubewire/daemon-kit/internal'
 import { keyOf } from '@kubewire/kube-model'
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
 import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'
@@ -48,8 +47,7 @@ export async function startWatching(
       const object = { ...configMap, apiVersion: 'v1', kind: 'ConfigMap' }
       events.record({ object, type: 'Warning', reason: 'ConfigMapDeleted', message })
     },
-    onError: (error) =>
-      log[isExpiredWatch(error) ? 'debug' : 'warn']('API request failed, retrying', { error: error.message }),
+    log,
   })
   shutdown.defer('informers', () => clusterState.close())
   const resolver = createNameResolver(createHostLookup(), (key) =>
