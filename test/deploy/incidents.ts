@@ -116,7 +116,11 @@ export const dnsIncidents: readonly Incident[] = [
     repeat: (run) => Promise.all(Array.from({ length: 5 }, () => dig(run, `a${counter++}.example.net`))),
   },
   { name: 'a plugin throws', raises: { DnsPanics: series('panics_total') }, repeat: (run) => dig(run, 'bug.test') },
-  { name: 'the Corefile is invalid', raises: reloadFailing, cause: replacing('Corefile', (text) => `${text}}`) },
+  {
+    name: 'the Corefile is invalid',
+    raises: reloadFailing,
+    cause: replacing('Corefile', (text) => text.replace('buggy', 'bugy')),
+  },
   { name: 'a zone file is invalid', raises: reloadFailing, cause: replacing('zone', (text) => `${text}www IN A\n`) },
   {
     name: 'a hosts file is gone',
@@ -145,7 +149,7 @@ export const iptablesIncidents: readonly Incident[] = [
     name: 'iptables-restore fails',
     raises: {
       ServiceProxyRestoreFails: series('iptables_restore_failures_total'),
-      ServiceProxyBehind: series('last_queued_timestamp_seconds'),
+      ServiceProxyBehind: series('iptables_restore_failures_total'),
     },
     cause: locking('nat'),
     repeat: addEndpoint,
@@ -259,11 +263,14 @@ export const ingressIncidents: readonly Incident[] = [
     name: 'nginx.conf cannot be written',
     raises: { IngressReloadFailed: series('config_last_reload_successful') },
     cause(run) {
-      const candidate = join(run.dir, 'run/nginx.conf.candidate')
-      rmSync(candidate, { force: true })
-      mkdirSync(candidate)
+      // Each concurrent `nginx -t` has a file of its own.
+      const candidates = Array.from({ length: 8 }, (_, at) => join(run.dir, `run/nginx.conf.candidate.${at}`))
+      for (const path of candidates) {
+        rmSync(path, { force: true })
+        mkdirSync(path)
+      }
       forceReload(run)
-      return () => rmSync(candidate, { recursive: true })
+      return () => candidates.map((path) => rmSync(path, { recursive: true }))
     },
   },
   {

@@ -54,7 +54,8 @@ export async function recordIncident(run: IncidentRun, incident: Incident): Prom
       const now = await scrape(run)
       if (isDone(now)) return now
       const seen = [...now.values].filter(([series]) => signs.some((sign) => sign.test(series)))
-      if (Date.now() > endMs) throw new Error(`${incident.name}: the series do not follow the incident:\n${seen.join('\n')}`)
+      if (Date.now() > endMs)
+        throw new Error(`${incident.name}: the series do not follow the incident:\n${seen.join('\n')}`)
     }
   }
   const [usual, during] = [usualWork[run.name], incident.repeat ?? usualWork[run.name]]
@@ -133,7 +134,9 @@ function samplesOf(series: string, phases: readonly Phase[]): string {
     if (value === undefined) return at === 0 ? `_x${minutes}` : `stale _x${minutes - 1}`
     const isSilence = series.endsWith('_silence_seconds')
     const isGrowing = to.growing.has(series) && from !== to && !(isSilence && at === phases.length - 1)
-    const perMinute = isGrowing ? (60_000 * (value - (from.values.get(series) ?? 0))) / (to.atMs - from.atMs) : 0
+    const rate = isGrowing ? (60_000 * (value - (from.values.get(series) ?? 0))) / (to.atMs - from.atMs) : 0
+    // A timestamp either follows the clock or stands still.
+    const perMinute = series.includes('_timestamp_seconds') && rate > 0 ? 60 : rate
     const start = value - epoch + added
     // Only counters keep what they gained.
     if (!/_(?:timestamp|silence)_seconds/.test(series)) added += perMinute * minutes

@@ -26,6 +26,7 @@ const longest = [
   'test/packages/newcomer',
   'test/releases/',
   'test/conformance/',
+  'test/deploy/incidents',
   'test/node-versions/',
   'test/demo',
   'test/proxy/trouble',
