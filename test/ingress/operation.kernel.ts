@@ -40,6 +40,7 @@ describe.skipIf(whyNoIngress() !== undefined)('a running controller', () => {
       ],
       etc: { hosts: '10.20.3.5 far.example\n' },
       flags: [
+        '--enable-metrics',
         '--configmap=shop/settings',
         '--post-shutdown-grace-period=3',
         '--validating-webhook=:8443',
@@ -55,6 +56,7 @@ describe.skipIf(whyNoIngress() !== undefined)('a running controller', () => {
         tlsSecret('a', pairs.get('a')),
         site('a', {}, { tlsSecret: 'a' }),
         site('plain'),
+        site('rooted', { 'app-root': '/app' }, { tlsSecret: 'absent' }),
         site('far', {}, { service: 'far' }),
         site('dead', {}, { service: 'dead' }),
       ],
@@ -83,6 +85,17 @@ describe.skipIf(whyNoIngress() !== undefined)('a running controller', () => {
     await logged('"GET /logged HTTP/1.1" 502')
     await logged('connect() failed')
     expect(config()).toContain(`client_body_temp_path ${dir}/bodies/`)
+  })
+
+  it('logs the upstream name of a proxied request, and - for a redirect', async () => {
+    await Promise.all([world.ask('plain.test', '/named'), world.ask('rooted.test')])
+    await until(() => /"GET \/named HTTP\/1.1" 200 .* \[shop-web-80\] \[\] /.test(world.daemon.output()))
+    await until(() => /"GET \/ HTTP\/1.1" 302 .* \[-\] \[\] /.test(world.daemon.output()))
+  })
+
+  it('exports the fake certificate for a host whose Secret is missing, without an expiry time', async () => {
+    const series = (await world.health('/metrics')).match(/^\w+_ssl_\w+\{.*host="rooted\.test".*/gm)
+    expect(series).toEqual([expect.stringMatching(/ssl_certificate_info.*Fake Certificate.* 1$/)])
   })
 
   it('listens with the backlog that the kernel allows', async () => {

@@ -28,13 +28,16 @@ beforeAll(async () => {
   })
   controller.recordReload(true, ['start'])
   controller.setConfigHash(7)
-  controller.setCertificates([
-    {
-      ...{ host: 'tea.example.org', namespace: 'shop', secretName: 'tea', identifier: 'shop-tea' },
-      ...{ issuerCommonName: 'ca', issuerOrganization: '', serialNumber: '1', publicKeyAlgorithm: 'ECDSA' },
-      notAfterMs: Date.UTC(2030, 0),
-    },
-  ])
+  controller.setCertificates(
+    [
+      {
+        ...{ host: 'tea.example.org', namespace: 'shop', secretName: 'tea', identifier: 'shop-tea' },
+        ...{ issuerCommonName: 'ca', issuerOrganization: '', serialNumber: '1', publicKeyAlgorithm: 'ECDSA' },
+        notAfterMs: Date.UTC(2030, 0),
+      },
+    ],
+    [],
+  )
   requests.setKnownHosts(new Set(['tea.example.org']))
   const row = (status: string) => ['tea.example.org', 'shop', 'front', 'tea', '', '/cups', 'GET', status]
   const numbers = [80, 0.05, 0.001, 0.01, 0.02, 200, 300]

@@ -43,6 +43,7 @@ async function startApi() {
     endpointslices: scriptedSource([endpointSlice('shop/tea', [{ addresses: ['10.244.1.5'], nodeName: 'edge' }])]),
     servicecidrs: scriptedSource(),
     events: [],
+    version: { gitVersion: 'v1.30.4-eks-a737599' },
     /** Maps a resource to the error statuses of its next responses. */
     failures: {},
   }
@@ -52,6 +53,7 @@ async function startApi() {
     response.setHeader('content-type', 'application/json')
     const failure = api.failures[url.pathname.split('/').at(-1)]?.shift()
     if (failure !== undefined) return response.writeHead(failure).end('{}')
+    if (url.pathname === '/version') return response.end(JSON.stringify(source))
     // POST gets 403, because the proxy must work without permission to create Events.
     if (request.method === 'POST') api.events.push((await json(request).catch(() => ({}))).reason)
     if (request.method === 'POST' || query.sendInitialEvents)
@@ -202,6 +204,22 @@ it('is ready after the first successful sync, fails /healthz when its Node is dr
   stop()
   expect([await ended, await page(healthPort), await page(metricsPort)]).toEqual([0, 'ECONNREFUSED', 'ECONNREFUSED'])
   expect(calls()).not.toContain('-X ')
+})
+
+it("exports the API server's version once it is known, and reads it again after a reconnection", async () => {
+  const { api, run, log } = await createNode()
+  const versions = async () => (await page(metricsPort, '/metrics')).match(/(?<=git_version=")[^"]*/g)
+  const reconnect = () => api.services.frame({ type: 'ERROR', status: { code: 500 } })
+  api.failures.version = [403]
+  void run()
+  await untilReady()
+  expect([await versions(), log()]).toEqual([null, expect.not.stringContaining('Failed')])
+  reconnect()
+  await eventually(versions).toEqual(['v1.30.4-eks-a737599'])
+  api.version.gitVersion = 'v1.31.0'
+  reconnect()
+  await eventually(versions).toEqual(['v1.31.0'])
+  expect(await page(metricsPort, '/metrics')).toContain('major="1",minor="31"')
 })
 
 it.each([

@@ -1,7 +1,8 @@
 // Tests the watches that feed the zone index and the other plugins.
 
+import { createZoneIndex } from '@kubewire/dns-core'
 import { scriptedSource } from '@kubewire/informer/testing'
-import { service } from '@kubewire/kube-model/testing'
+import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { watchCluster } from './watch-cluster.ts'
 import { watchObjects } from './watch-objects.ts'
@@ -96,4 +97,33 @@ it("passes a plugin's namespace, label selector and transform to the source", ()
   ]
   forPlugin(source, recorder(), { ...scope, trim })
   expect(source).toHaveBeenCalledWith(expect.objectContaining({ isNamespaced: true, transform: trim.apply }), scope)
+})
+
+it('measures the programming latency of a new change, but not of the first list or a relist', async () => {
+  const triggeredAgo = (seconds) => {
+    const slice = endpointSlice('shop/tea', ['10.244.0.5'])
+    const time = new Date(Date.now() - seconds * 1000).toISOString()
+    const annotations = { 'endpoints.kubernetes.io/last-change-trigger-time': time }
+    return { ...slice, metadata: { ...slice.metadata, annotations } }
+  }
+  const sources = {
+    Service: scriptedSource([service('shop/tea', { clusterIP: 'None' })]),
+    EndpointSlice: scriptedSource([triggeredAgo(3600)]),
+  }
+  const [cluster, metrics] = [{ source: ({ kind }) => sources[kind] }, { observe: vi.fn() }]
+  const kinds = { Service: {}, EndpointSlice: {} }
+  onTestFinished(watchCluster(cluster, { kinds }, createZoneIndex(), { log, metrics, boundary: { report() {} } }).close)
+  const measuredAfter = async (ms) => {
+    await vi.advanceTimersByTimeAsync(ms)
+    return metrics.observe.mock.calls.length
+  }
+  const relist = () => sources.EndpointSlice.frame({ type: 'ERROR', status: { code: 410 } })
+  expect(await measuredAfter(0)).toBe(0)
+  relist()
+  expect(await measuredAfter(20_000)).toBe(0)
+  sources.EndpointSlice.modify(triggeredAgo(2))
+  expect(await measuredAfter(0)).toBe(1)
+  sources.EndpointSlice.silently(() => sources.EndpointSlice.modify(triggeredAgo(1)))
+  relist()
+  expect(await measuredAfter(20_000)).toBe(2)
 })
