@@ -2,6 +2,7 @@
 // need not parse.
 
 import type { Ingress } from '@kubewire/kube-model'
+import { parseConfig } from '../../language/syntax/parse.ts'
 import { cidrList, flag } from '../../language/values/values.ts'
 import { whySnippetRejected } from '../annotations/snippet-check.ts'
 import type { Settings } from '../config-map/registry.ts'
@@ -88,7 +89,7 @@ function listSnippetChecks(
   { settings, options }: ProtectionsContext,
 ): readonly DeclaredProtection[] {
   const text = texts.get(name) ?? ''
-  const checks = findChecksInText(text)
+  const checks = text === '' ? [] : findChecksInText(text)
   if (checks.length === 0) return []
   const isEnabled = settings['allow-snippet-annotations'] && settings['annotations-risk-level'] === 'Critical'
   // In a dropped snippet, a check may only seem to be nested, because a brace is missing.
@@ -103,15 +104,17 @@ function listSnippetChecks(
 
 type Scope = 'top' | 'if' | 'nested'
 
-/** Matches a comment, a string that ends on its line, a delimiter, or a word. */
-const tokenPattern = /#.*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|[;{}\n]|(?:\$\{\w+\}|[^\s;{}])+/g
+/** Matches a comment, a string, a delimiter, or a word. */
+const tokenPattern = /#.*|"(?:\\[\s\S]|[^"\\])*"|'(?:\\[\s\S]|[^'\\])*'|[;{}]|(?:\$\{\w+\}|[^\s;{}])+/g
 
 /**
  * Finds `deny`, `auth_basic`, `auth_request` and `return` 401 or 403 word by word. To a parser, a missing semicolon
  * would make them the arguments of the previous directive.
  */
 function findChecksInText(text: string): readonly { readonly directive: string; readonly scope: Scope }[] {
-  const tokens = (text.match(tokenPattern) ?? []).filter((token) => !token.startsWith('#'))
+  // A missing quote would hide the following lines.
+  const parts = parseConfig(text).problems.length > 0 ? text.split('\n') : [text]
+  const tokens = parts.flatMap((part) => part.match(tokenPattern) ?? []).filter((token) => !token.startsWith('#'))
   const checks = []
   const blocks: Scope[] = []
   let scope: Scope = 'top'
@@ -130,9 +133,10 @@ function findChecksInText(text: string): readonly { readonly directive: string; 
 /** Returns the name of the directive if this token starts a check. */
 function checkAt(tokens: readonly string[], at: number): string | undefined {
   const directive = /^(?:deny|auth_basic|auth_request|return)(?=:?$)/.exec(tokens[at] ?? '')?.[0]
-  const argument = (tokens[tokens[at + 1] === '\n' ? at + 2 : at + 1] ?? '').replaceAll(/["']/g, '')
+  const argument = (tokens[at + 1] ?? '').replaceAll(/["']/g, '')
   if (directive === 'return') return /^40[13]\b/.test(argument) ? directive : undefined
-  // `deny` is also a value of X-Frame-Options.
-  const isValue = directive === 'deny' && !/^[;{}\n]$/.test(tokens[at - 1] ?? ';') && !/^all$|^\d|:/.test(argument)
+  // The word may also be a value, as `deny` is for X-Frame-Options.
+  const hasArgument = directive === 'deny' ? /^all$|^\d|:/.test(argument) : !/^(?:[;}]|always|)$/.test(argument)
+  const isValue = !hasArgument && !/^[;{}]$/.test(tokens[at - 1] ?? ';')
   return isValue || argument === 'off' ? undefined : directive
 }
