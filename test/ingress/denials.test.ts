@@ -95,6 +95,12 @@ describe('the denial of an update', () => {
     expect([statusOf('/admin', 'b.example.org'), statusOf('/', 'b.example.org')]).toEqual([503, 200])
   })
 
+  it("is not passed to a backend by the snippet's error page", async () => {
+    const failover = { 'server-snippet': 'error_page 503 = @spare; location @spare { proxy_pass http://10.20.4.9; }' }
+    const { statusOf } = await afterUpdates([admin(failover), admin({ ...failover, ...allowlist, ...typo })])
+    expect([statusOf('/admin'), statusOf('/')]).toEqual([503, 200])
+  })
+
   it('keeps the last good version for a later update', async () => {
     const versions = [admin({}), admin({ ...allowlist, ...typo }), admin(typo)]
     expect((await afterUpdates(versions)).version).toBe('last-good')

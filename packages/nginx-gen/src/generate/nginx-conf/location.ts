@@ -17,6 +17,7 @@ import {
   regex,
 } from '../../language/syntax/node.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
+import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import { backendProtocolFamily, speaksGrpc, upstreamModuleOf } from '../../read/annotations/backend-protocol.ts'
 import { withGeneratedGroupNames } from '../../read/annotations/captures.ts'
 import { luaRewriteHook } from '../../read/annotations/lua-directives.ts'
@@ -26,7 +27,7 @@ import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
 import { hasLua, tracksOpenSessions } from '../../read/flags/form.ts'
 import { type Family, featureOf, type RenderContext } from '../../read/model/annotation.ts'
-import { backendLabel } from '../../read/model/backend.ts'
+import { backendLabel, defaultBackendName } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import {
   type HostRedirect,
@@ -106,9 +107,14 @@ function renderDeniedSettings(location: Location, server: Server, render: Render
   )
   const hostRedirects = outputs.filter((output) => output.kind === 'host-redirect')
   const logs = outputs.flatMap((output) => (output.kind === 'location' && output.slot === 'logs' ? output.nodes : []))
+  // The snippet's error page could pass the requests of a denial to a backend. nginx never generates status 306.
+  const cancelsErrorPages =
+    location.route.backend === defaultBackendName &&
+    snippetDirectives(server.snippet).some(({ name, args }) => name === 'error_page' && args.includes('503'))
   return {
     body: [
       ...logs,
+      ...(cancelsErrorPages ? [directive('error_page', 306, '/')] : []),
       ...renderHsts(location, server, render),
       ...renderDefaultBodyLimit(render),
       ...renderHealthException(server.host, render.model.options),
