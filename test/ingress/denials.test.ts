@@ -16,13 +16,13 @@ const admin = (annotations, more) => ingress('shop', 'admin', annotations, { hos
 const neighbour = ingress('news', 'site', {}, { host })
 
 /** Serves the first version, and then applies the others. */
-async function afterUpdates([first, ...updates], { settings = snippetsAllowed, others = [neighbour] } = {}) {
+async function afterUpdates([first, ...updates], { settings = snippetsAllowed, others = [neighbour], options } = {}) {
   const objects = (version) => [...fixed, configMap('shop', 'settings', settings), ...others, version]
-  const controller = await startController(objects(first), { testConfig })
+  const controller = await startController(objects(first), { testConfig, options })
   for (const update of updates) await controller.replace(objects(update))
   const { pipeline, reports } = controller
-  const statusOf = (path, name = host) =>
-    simulateIngressesOnly(pipeline.model(), { host: name, path }).decision.status ?? 200
+  const statusOf = (path, name = host, scheme = 'http') =>
+    simulateIngressesOnly(pipeline.model(), { host: name, path, scheme }).decision.status ?? 200
   return { ...pipeline.outputs.ingressesToTranslate.get('shop/admin'), statusOf, reports }
 }
 
@@ -99,6 +99,28 @@ describe('the denial of an update', () => {
     const failover = { 'server-snippet': 'error_page 503 = @spare; location @spare { proxy_pass http://10.20.4.9; }' }
     const { statusOf } = await afterUpdates([admin(failover), admin({ ...failover, ...allowlist, ...typo })])
     expect([statusOf('/admin'), statusOf('/')]).toEqual([503, 200])
+  })
+
+  const proxying = 'location /admin/files { proxy_pass http://10.20.4.9; }'
+
+  it.each([
+    ['', 503],
+    [`# ${proxying}`, 503],
+    [proxying.replace('9;', '8'), 200],
+  ])('whose proxying snippet becomes %j gives its location %i', async (text, status) => {
+    const versions = [admin({ 'server-snippet': proxying }), admin({ 'server-snippet': text, ...allowlist, ...typo })]
+    const { statusOf } = await afterUpdates(versions)
+    expect([statusOf('/admin'), statusOf('/admin/files'), statusOf('/')]).toEqual([503, status, 200])
+  })
+
+  it.each([
+    [{}, 503],
+    [{ 'ssl-passthrough': 'false' }, 503],
+    [{ 'ssl-passthrough': 'true' }, 200],
+  ])('from SSL passthrough to %j gives its path %i', async (annotations, status) => {
+    const versions = [admin({ 'ssl-passthrough': 'true' }), admin({ ...annotations, ...allowlist, ...typo })]
+    const { statusOf } = await afterUpdates(versions, { options: { sslPassthrough: true } })
+    expect([statusOf('/admin', host, 'https'), statusOf('/', host, 'https')]).toEqual([status, 200])
   })
 
   it('keeps the last good version for a later update', async () => {

@@ -14,7 +14,7 @@ const collectionNames = { ...gatewayKinds, Ingress: 'ingresses', ConfigMap: 'con
 const noGatewayObjects = Object.fromEntries(Object.values(gatewayKinds).map((name) => [name, snapshotOf([]).ingresses]))
 
 /** `testConfig` stands for `nginx -t`. `replace` takes all objects of the cluster, and lets 20 seconds pass. */
-export async function startController(objects, { extension, testConfig }) {
+export async function startController(objects, { extension, testConfig, options: moreOptions }) {
   let snapshot = { ...noGatewayObjects, ...snapshotOf(objects) }
   let nowMs = 0
   let wakeMs = 0
@@ -34,7 +34,7 @@ export async function startController(objects, { extension, testConfig }) {
     resolve: () => [],
   }
   const host = { addresses: [], hasResolver: true, sessionsDirectory: '/run/sessions' }
-  const options = { ...controllerOptions, host }
+  const options = { ...controllerOptions, ...moreOptions, host }
   const pipeline = new Pipeline(view, {
     options,
     paths: {},

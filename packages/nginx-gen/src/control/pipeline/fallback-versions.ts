@@ -12,7 +12,7 @@ import { mayKeepLastValidVersion } from '../../generate/translate-cluster.ts'
 import { annotationTextsOf } from '../../read/protections/declared.ts'
 import { buildDenialIfProtected, denialMarkerOf } from '../../read/translate/denial.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
-import { buildUpdateDenial, hostAnnotationPattern } from '../../read/translate/update-denial.ts'
+import { buildUpdateDenial, hostAnnotationPattern, removesBypass } from '../../read/translate/update-denial.ts'
 import { addsAccessCheck } from '../access/host-changes.ts'
 import type { IngressVersion, Quarantine, QuarantinedIngress } from '../quarantine/quarantine.ts'
 import type { PipelineSettings } from './stage-parts.ts'
@@ -66,7 +66,8 @@ function chooseDenial(
 ): Fallback | undefined {
   const { context, ingressReader, isSelected } = settings
   const ofHosts = quarantine.lastGoodIngress(inCluster, context, (name) => hostAnnotationPattern.test(name))
-  const hasHostSettings = ofHosts !== undefined && isSelected(ofHosts, /* problems */ [])
+  const hasHostSettings =
+    ofHosts !== undefined && isSelected(ofHosts, /* problems */ []) && !removesBypass(inCluster, ofHosts, context)
   for (const kept of hasHostSettings ? [ofHosts, undefined] : [undefined]) {
     for (const version of ['denial', 'prefix-denial'] as const) {
       const mode = version === 'denial' ? 'whole' : 'prefixes'

@@ -3,7 +3,7 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
-import { splitList } from '../../language/values/values.ts'
+import { flag, splitList } from '../../language/values/values.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { annotationTextsOf, type HostProtection, listDeclaredProtections } from '../protections/declared.ts'
 import {
@@ -72,6 +72,20 @@ export function buildUpdateDenial(
     [denialMarker]: marker,
   }
   return result
+}
+
+/**
+ * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying. Both take requests past the
+ * locations of the Ingress, so a denial that kept them would stay open.
+ */
+export function removesBypass(current: Ingress, lastGood: Ingress, { options }: ReadContext): boolean {
+  const before = annotationTextsOf(lastGood, options)
+  const after = annotationTextsOf(current, options)
+  const countPassthrough = (texts: typeof before): number => (flag.parse(texts.get('ssl-passthrough') ?? '') ? 1 : 0)
+  // The update's snippet need not parse.
+  const countProxying = (texts: typeof before): number =>
+    (texts.get('server-snippet') ?? '').replaceAll(/#.*/g, '').match(/_pass\s/g)?.length ?? 0
+  return [countPassthrough, countProxying].some((count) => count(after) < count(before))
 }
 
 /** Returns the host-wide protection of `current` if it checks every request, and `previous` lacks that check. */
