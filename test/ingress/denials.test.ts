@@ -1,9 +1,9 @@
 // Single cases of a rejected update: those that rejected-updates.test.ts does not generate, and the messages.
 
 import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { startController } from './lab/in-memory-controller.ts'
-import { configMap, ingress } from './lab/objects.ts'
+import { configMap, ingress, times } from './lab/objects.ts'
 import { teamObjects, testConfig } from './lab/rejected-updates/cases.ts'
 import { snippetsAllowed } from './sites.ts'
 
@@ -151,6 +151,28 @@ it.each([
     }
   },
 )
+
+it('a denied Ingress that a ConfigMap edit releases is found again without a search among the served ones', async () => {
+  const testsBeside = async (count) => {
+    const others = times(count, (at) => ingress('news', `site-${at}`, { 'configuration-snippet': `expires ${at}h;` }))
+    const filtered = admin({ 'configuration-snippet': 'if ($outside_office) { return 403; }' })
+    const objects = (data) => [
+      ...fixed,
+      configMap('shop', 'settings', { ...snippetsAllowed, ...data }),
+      ...others,
+      filtered,
+    ]
+    const test = vi.fn(testConfig)
+    const map = 'map $host $outside_office { default 0; }'
+    const controller = await startController(objects({ 'http-snippet': map }), { testConfig: test })
+    await controller.replace(objects({}))
+    test.mockClear()
+    await controller.replace(objects({ 'keep-alive': '10' }))
+    expect(controller.pipeline.outputs.ingressesToTranslate.get('shop/admin').version).toBe('denial')
+    return test.mock.calls.length
+  }
+  expect(await testsBeside(40)).toBe(await testsBeside(2))
+})
 
 describe('the message about a rejected update', () => {
   const hidden = { 'server-snippet': 'location /metrics { deny all; }' }

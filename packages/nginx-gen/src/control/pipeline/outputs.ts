@@ -51,6 +51,8 @@ export interface RegexUse {
 export interface ServedIngress {
   /** The version that is served. If the current one is unusable, it is the last one that nginx accepted. */
   readonly ingress: Ingress
+  /** Whether a denial holds that version back. */
+  readonly isDenied: boolean
   /** The Ingress as it is in the cluster. */
   readonly inCluster: Ingress
 }

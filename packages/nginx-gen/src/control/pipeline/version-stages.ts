@@ -98,7 +98,8 @@ export function addVersionStages(parts: StageContext): VersionStages {
     outputs.ingressesToTranslate.put(key, { ...chosen, parsed })
     // A denial never becomes the last good version. It keeps the one that there is.
     const ingress = version === 'wanted' ? chosen.parsed.ingress : chosen.lastGood
-    if (ingress !== undefined) outputs.servedIngresses.put(key, { ingress, inCluster })
+    const isDenied = version === 'denial' || version === 'prefix-denial'
+    if (ingress !== undefined) outputs.servedIngresses.put(key, { ingress, inCluster, isDenied })
   })
   return { ingressStage, ownershipStage, claimants: allClaimants }
 }

@@ -124,7 +124,9 @@ class RejectionSearch {
     this.#quarantineEntriesOf = pipeline.createQuarantineEntryBuilder()
     this.#allIngresses = pipeline.outputs.ingressesToTranslate.values().map(({ parsed }) => parsed.ingress)
     this.#servedIngresses = new Set(
-      this.#allIngresses.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)),
+      this.#allIngresses
+        .filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one))
+        .filter((one) => !pipeline.outputs.servedIngresses.committed(keyOf(one))?.isDenied),
     )
     this.#minimalIngresses = this.#allIngresses.slice(0, 1).map(buildSettingsTestIngress)
     this.#settings = {
