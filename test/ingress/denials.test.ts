@@ -174,6 +174,17 @@ it('a denied Ingress that a ConfigMap edit releases is found again without a sea
   expect(await testsBeside(40)).toBe(await testsBeside(2))
 })
 
+it('a denial whose host settings nginx rejects is not tested twice', async () => {
+  const broken = admin({ ...allowlist, 'server-snippet': 'expires 1h;' })
+  const objects = (data) => [...fixed, configMap('shop', 'settings', { ...snippetsAllowed, ...data }), broken]
+  const conflicts = (text) => (text.includes('expires 1h') && text.includes('etag off') ? { message: 'no' } : undefined)
+  const { pipeline, replace } = await startController(objects({}), { testConfig: conflicts })
+  await replace(objects({ 'http-snippet': 'etag off;' }))
+  const [{ rejectedVersions }] = pipeline.quarantine.list('ingress')
+  expect(rejectedVersions.map(({ version }) => version)).toEqual(['wanted', 'last-good', 'denial'])
+  expect(pipeline.outputs.ingressesToTranslate.get('shop/admin').version).toBe('denial')
+})
+
 describe('the message about a rejected update', () => {
   const hidden = { 'server-snippet': 'location /metrics { deny all; }' }
   const aliased = { 'server-alias': 'old.test' }

@@ -14,6 +14,7 @@ import { buildDenialIfProtected, denialMarkerOf } from '../../read/translate/den
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { buildUpdateDenial, hostAnnotationPattern, removesBypass } from '../../read/translate/update-denial.ts'
 import { addsAccessCheck } from '../access/host-changes.ts'
+import { errorRefersTo } from '../quarantine/match-error.ts'
 import type { IngressVersion, Quarantine, QuarantinedIngress } from '../quarantine/quarantine.ts'
 import type { PipelineSettings } from './stage-parts.ts'
 
@@ -76,6 +77,7 @@ function chooseDenial(
         : buildDenialIfProtected(inCluster, context, mode)
       if (denial === undefined) return undefined
       if (rejectedVersions.some((one) => one.version === version && rulesOut(one.parsed.ingress, denial))) continue
+      if (kept && rejectedVersions.some((one) => wouldFailAgain(denial, one))) continue
       const parsed = ingressReader(denial)
       if (!parsed.isRejected) return { version, parsed, lastGood: quarantine.storedLastGood(inCluster) }
     }
@@ -88,6 +90,23 @@ function rulesOut(rejected: Ingress, next: Ingress): boolean {
   if (denialMarkerOf(rejected)?.versions === undefined || denialMarkerOf(next)?.versions !== undefined) return true
   const settingsOf = ({ metadata, spec }: Ingress): unknown => [metadata?.annotations, spec?.tls]
   return deepEqual(settingsOf(rejected), settingsOf(next))
+}
+
+/**
+ * Reports whether a denial with last good host settings has what nginx has already rejected. Each further test holds up
+ * all other changes, for long if a name does not resolve.
+ */
+function wouldFailAgain(
+  denial: Ingress,
+  { version, parsed, reason }: QuarantinedIngress['rejectedVersions'][number],
+): boolean {
+  if (version === 'last-good') {
+    // Other annotations, such as that of `kubectl apply`, may repeat any text of the rejected version.
+    const kept = Object.entries(denial.metadata?.annotations ?? {}).filter(([key]) => key.endsWith('/server-snippet'))
+    return errorRefersTo({ metadata: { annotations: Object.fromEntries(kept) } }, { message: reason })
+  }
+  const contentOf = ({ metadata, spec }: Ingress): unknown => [metadata?.annotations, spec]
+  return version === 'denial' && deepEqual(contentOf(parsed.ingress), contentOf(denial))
 }
 
 /** Says what clients get from `served`, the last good version or a denial, and whether a new Pod would close more. */

@@ -30,13 +30,13 @@ export function buildQuarantineEntry(
   const earlierEntry = quarantine
     .list('ingress')
     .find((entry) => entry.key === key && isSameIngress(entry.ingress, ingress))
-  const rejectedVersions = [...(earlierEntry?.rejectedVersions ?? []), { version, parsed }]
+  const rejectedVersions = [...(earlierEntry?.rejectedVersions ?? []), { version, parsed, reason }]
 
   // The last good version is next in the order only after `wanted`.
   const lastGood = version === 'wanted' ? quarantine.lastGoodIngress(ingress, settings.context) : undefined
   // If the Ingress has not changed since nginx accepted it, a change elsewhere has broken both versions.
   const isLastGoodRejected = lastGood !== undefined && isSameIngress(lastGood, ingress)
-  if (isLastGoodRejected) rejectedVersions.push({ version: 'last-good', parsed })
+  if (isLastGoodRejected) rejectedVersions.push({ version: 'last-good', parsed, reason })
   const fallback = chooseFallback(ingress, rejectedVersions, { quarantine, settings })
 
   // The other Ingresses on the same hosts. A change to one of them releases the entry.

@@ -30,8 +30,12 @@ export type IngressVersion = 'wanted' | 'last-good' | 'denial' | 'prefix-denial'
 export interface QuarantinedIngress {
   readonly kind: 'ingress'
   readonly ingress: Ingress
-  /** The rejected versions, in the order in which they were rejected. */
-  readonly rejectedVersions: readonly { readonly version: IngressVersion; readonly parsed: ParsedIngress }[]
+  /** The rejected versions, in the order in which they were rejected, each with nginx's error. */
+  readonly rejectedVersions: readonly {
+    readonly version: IngressVersion
+    readonly parsed: ParsedIngress
+    readonly reason: string
+  }[]
   readonly servesLastGood: boolean
   /** What is served or closed instead, for messages. */
   readonly outcome: string
