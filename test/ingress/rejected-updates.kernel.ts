@@ -11,9 +11,8 @@ import { startWorld, type World } from './world.ts'
 
 const backends = `
 const teams = ${JSON.stringify(teams)}
-require('node:http')
-  .createServer(({ socket }, response) => response.end('team ' + teams[socket.localAddress.split('.')[3] - 1]))
-  .listen(8080, '0.0.0.0')
+for (const [at, team] of teams.entries())
+  require('node:http').createServer((_, response) => response.end('team ' + team)).listen(8080, '10.20.4.' + (at + 1))
 `
 
 /** Prints each response as `simulateResponses` would. */
