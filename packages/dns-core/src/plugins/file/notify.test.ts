@@ -25,7 +25,7 @@ function start(directives, react = async () => acknowledged) {
       },
       exchangeNotify({ address, port }, { name }, { sourceAddress }) {
         sent.push(`${name} to ${address} ${port}${sourceAddress ? ` from ${sourceAddress}` : ''}`)
-        return react(address)
+        return react(address, name)
       },
     },
   })
@@ -129,6 +129,25 @@ describe('a repeated NOTIFY', () => {
     server.close()
     expect(await wait(900)).toEqual([])
   })
+})
+
+it('sends a new serial before the repeats of other zones, and then those', async () => {
+  const timeOuts = []
+  const react = async (_address, name) =>
+    name === 'one.example.' ? acknowledged : new Promise((resolve) => timeOuts.push(resolve))
+  const { files, poll } = start(auto + transfer('to 192.0.2.61'), react)
+  const timeOut = async () => {
+    timeOuts.shift()({ kind: 'error', error: 'i/o timeout' })
+    return (await poll(-1)).map((line) => line.split('.')[0])
+  }
+  for (const name of ['a', 'b', 'c']) files.set(`db.${name}.example`, zone(1))
+  await poll()
+  await poll()
+  while (timeOuts.length > 0) await timeOut()
+  expect(await poll()).toEqual(['a.example. to 192.0.2.61 53'])
+  files.set('db.one.example', zone(2))
+  await poll()
+  expect([await timeOut(), await timeOut()]).toEqual([['one', 'b'], ['c']])
 })
 
 it('stops trying when it is closed', async () => {

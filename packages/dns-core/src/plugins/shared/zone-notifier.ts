@@ -28,8 +28,10 @@ export class Secondary {
   private readonly target: Upstream
   private readonly options: ExchangeOptions
   private readonly ports: DaemonPorts
-  /** The zones to send, each with the number of its repeat, which is 0 for a new serial. */
-  private readonly queued = new Map<Name, number>()
+  /** The zones with a new serial. They go first, because each repeat may take a timeout. */
+  private readonly queued = new Set<Name>()
+  /** The zones whose repeat is due, each with the number of that repeat. */
+  private readonly due = new Map<Name, number>()
   /** For each zone that waits for a repeat, the function that cancels it. */
   private readonly waiting = new Map<Name, () => void>()
   private isSending = false
@@ -53,15 +55,20 @@ export class Secondary {
   private enqueue(zone: Name, repeat: number): void {
     this.waiting.get(zone)?.()
     this.waiting.delete(zone)
-    this.queued.set(zone, repeat)
+    this.due.delete(zone)
+    if (repeat === 0) this.queued.add(zone)
+    else this.due.set(zone, repeat)
     if (!this.isSending) void this.sendQueued()
   }
 
   private async sendQueued(): Promise<void> {
     this.isSending = true
-    // The loop also visits the zones that are added meanwhile.
-    for (const [zone, repeat] of this.queued) {
+    for (;;) {
+      const [zone] = this.queued.size > 0 ? this.queued : this.due.keys()
+      if (zone === undefined) break
+      const repeat = this.due.get(zone) ?? 0
       this.queued.delete(zone)
+      this.due.delete(zone)
       const error = await this.send(zone, repeat === 0 ? firstAttempts : 1)
       if (error === undefined || this.isClosed) continue
       if (repeat === 0) this.logFailure(zone, error)
