@@ -19,7 +19,10 @@ interface Connection {
   /** Includes the requests that wait for the handshake. */
   requestCount: number
   hasAnswered: boolean
+  hasFailedToOpen?: true
 }
+
+type Send<T> = (session: ClientHttp2Session | undefined) => Promise<T>
 
 export class HttpsSessions {
   private readonly upstream: Upstream
@@ -35,8 +38,24 @@ export class HttpsSessions {
   }
 
   /** Runs one request. `send` gets no session if the upstream supports only HTTP/1.1. */
-  async use<T>(options: ExchangeOptions, send: (session: ClientHttp2Session | undefined) => Promise<T>): Promise<T> {
+  async use<T>(options: ExchangeOptions, send: Send<T>): Promise<T> {
+    const [oldest] = this.usable
     const connection = this.choose(options)
+    try {
+      return await this.useConnection(connection, send)
+    } catch (cause) {
+      // An upstream may limit its connections. If a further one cannot be opened, wait for a stream of the oldest.
+      if (!connection.hasFailedToOpen || oldest === undefined || !this.usable.has(oldest)) throw cause
+      return this.useConnection(oldest, send)
+    }
+  }
+
+  /** Closes each connection once its requests have ended. */
+  close(): void {
+    for (const connection of this.usable) this.retire(connection)
+  }
+
+  private async useConnection<T>(connection: Connection, send: Send<T>): Promise<T> {
     const isReused = connection.hasAnswered
     connection.requestCount++
     let session: ClientHttp2Session | undefined
@@ -57,11 +76,6 @@ export class HttpsSessions {
     }
   }
 
-  /** Closes each connection once its requests have ended. */
-  close(): void {
-    for (const connection of this.usable) this.retire(connection)
-  }
-
   private choose(options: ExchangeOptions): Connection {
     for (const connection of this.usable) if (connection.requestCount < connection.streamLimit) return connection
     if (this.usable.size < maxConnections) return this.connect(options)
@@ -73,7 +87,10 @@ export class HttpsSessions {
       this.startSession(connection, socket, options),
     )
     const connection: Connection = { session, streamLimit: this.streamLimit, requestCount: 0, hasAnswered: false }
-    session.catch(() => this.usable.delete(connection))
+    session.catch(() => {
+      connection.hasFailedToOpen = true
+      this.usable.delete(connection)
+    })
     this.usable.add(connection)
     return connection
   }

@@ -311,6 +311,22 @@ describe('the HTTP/2 connections to an upstream', () => {
     expect([new Set(await results), sockets.length]).toEqual([new Set(['reply']), 32])
   })
 
+  it.each(['a used', 'a new'])('share %s one if the upstream accepts no further connection', async (kind) => {
+    const { ask, server } = await start(100)
+    server.maxConnections = 1
+    if (kind === 'a used') await ask()
+    const results = await Promise.all(Array.from({ length: 250 }, () => ask()))
+    expect(new Set(results)).toEqual(new Set(['reply']))
+  })
+
+  it('send a query only once if it fails on a further connection', async () => {
+    const { ask } = await start(2)
+    await ask()
+    const { held } = hold(ask, 2)
+    await vi.waitUntil(() => held.length === 2, 20_000)
+    expect(await ask((_response, { socket }) => socket.destroy(), { timeoutMs: 5000 })).toBe('EOF')
+  })
+
   it('do not include an idle one that is closing', async () => {
     const { ask, server, sockets } = await start(100)
     const second = new Promise((resolve) =>
