@@ -1,5 +1,8 @@
 // The daemon on a node with a past: leftovers of IPVS mode and of old kube-proxy versions, and links without carrier.
 
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type { Manifest } from '@kubewire/iptables-gen/cases'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -11,7 +14,9 @@ import { createNetns } from '../harness/netns.ts'
 const reason = whyNoProxy()
 if (reason !== undefined) console.log(`shared-node.kernel.ts skipped: ${reason}`)
 
-async function startAfter(script: string, ...flags: string[]) {
+const startAfter = (script: string, ...flags: string[]) => startWithEnv({}, script, flags)
+
+async function startWithEnv(env: Record<string, string>, script: string, flags: string[]) {
   const netns = await createNetns('shared')
   onTestFinished(() => netns.close())
   const sh = (text: string) => netns.mustRun('sh', ['-ec', text])
@@ -31,7 +36,7 @@ async function startAfter(script: string, ...flags: string[]) {
     ...flags,
   ]
   const start = async () => {
-    const started = await startDaemon({ daemon: 'kube-proxy-ts', netns, args })
+    const started = await startDaemon({ daemon: 'kube-proxy-ts', netns, args, env })
     onTestFinished(() => started.stop('SIGKILL'))
     return started
   }
@@ -147,6 +152,18 @@ describe.skipIf(reason !== undefined)('kube-proxy-ts on a shared node', () => {
     await eventually('ipset list -name').toBe('bystander\n')
     expect(await sh('curl -s 127.0.0.1:10249/metrics')).toMatch(/^kubewire_proxy_leftover_removal_failures_total 0$/m)
     expect(daemon.output()).toMatch(/^W.*KUBE-CLUSTER-IP/m)
+  })
+
+  it('counts one failure, and not one in each period, if ipset is not installed', async () => {
+    const PATH = mkdtempSync(join(tmpdir(), 'kwtest-path-'))
+    onTestFinished(() => rmSync(PATH, { recursive: true }))
+    const programs = 'ip ipvsadm iptables iptables-save iptables-restore'
+    const link = `for name in ${programs}; do if path=$(command -v $name); then ln -s $path ${PATH}; fi; done`
+    const flags = ['--proxy-mode=iptables', '--iptables-sync-period=1s']
+    const { sh, daemon } = await startWithEnv({ PATH }, `${link}\n${ipvsMode}`, flags)
+    await expect.poll(daemon.output, { timeout: 60_000 }).toMatch(/^W.*ipset could not be started/m)
+    const metrics = await sh('sleep 3; curl -s 127.0.0.1:10249/metrics')
+    expect(/^kubewire_proxy_leftover_removal_failures_total (.*)/m.exec(metrics)?.[1]).toBe('1')
   })
 
   it('removes the chains of old versions, and syncs although another program jumps to a stale chain', async () => {

@@ -3,7 +3,7 @@
 // rules of IPVS mode, because they reference the ipsets.
 
 import { existsSync, readFileSync } from 'node:fs'
-import { runCommand } from '@kubewire/daemon-kit'
+import { CommandError, runCommand } from '@kubewire/daemon-kit'
 import { planIpSetCleanup, planIpvsCleanup } from '@kubewire/iptables-gen'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import { messageOf } from '@kubewire/kube-model/internal'
@@ -36,6 +36,9 @@ export function createIpvsCleanup({ values }: ProxyConfiguration): () => Promise
       }
       return hasFoundInterface ? await destroyIpSets() : []
     } catch (error) {
+      // The ipsets match no packets, so they are not worth a failure in every period if `ipset` is not installed.
+      if (error instanceof CommandError && error.code === 'KIT_COMMAND_MISSING' && !error.isRetryable)
+        hasFoundInterface = false
       return [{ reason: `IPVS mode: ${messageOf(error)}` }]
     }
   }
