@@ -132,3 +132,48 @@ it.each([
   expect(signal.aborted).toBe(true)
   expect(await sent).toContain('aborted')
 })
+
+it.each([
+  ['later', 0, 1, ['open', 'retired']],
+  ['earlier', 1, 0, ['open', 'open']],
+])(
+  'retires the other idle HTTP/1.1 connections only if a later request overtook one: %s',
+  async (_, loser, winner, expected) => {
+    const now = vi.spyOn(performance, 'now').mockReturnValue(0)
+    onTestFinished(() => now.mockRestore())
+    const connections = []
+    const pool = new HttpConnectionPool(async () => {
+      const connection = {
+        state: 'open',
+        isMultiplexed: false,
+        closed: new Promise(() => {}),
+        canSend: () => connection.state === 'open',
+        send: () =>
+          new Promise((resolve) => {
+            connection.state = 'busy'
+            connection.answer = () => {
+              connection.state = 'open'
+              resolve({ body: new PassThrough() })
+            }
+          }),
+        closeWhenIdle: () => Object.assign(connection, { state: 'retired' }),
+      }
+      connections.push(connection)
+      return connection
+    })
+    const sendAt = (ms, signal) => {
+      now.mockReturnValue(ms)
+      void pool.send(get(signal))
+      return new Promise(setImmediate)
+    }
+    for (let i = 0; i < 3; i++) await sendAt(0)
+    for (const { answer } of connections) answer()
+    const attempts = new AbortController()
+    for (const ms of [2000, 4000]) await sendAt(ms, attempts.signal)
+    connections[winner].answer()
+    await new Promise(setImmediate)
+    now.mockReturnValue(6000)
+    attempts.abort(superseded)
+    expect([winner, 2, loser].map((at) => connections[at].state)).toEqual([...expected, 'busy'])
+  },
+)

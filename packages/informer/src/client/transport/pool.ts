@@ -25,6 +25,8 @@ export class HttpConnectionPool {
   readonly #dial: Dial
   readonly #connections = new Set<HttpConnection>()
   readonly #dialAttempts = new Set<DialAttempt>()
+  /** For each HTTP/1.1 connection, when the last request that it answered was sent. */
+  readonly #aliveAtMs = new WeakMap<HttpConnection, number>()
   /**
    * Whether the latest connection used HTTP/2. It starts as true, so that the first requests share one connection
    * attempt.
@@ -89,12 +91,15 @@ export class HttpConnectionPool {
     const { signal } = request
     if (signal.aborted) throw abortError()
     const closeReusableIfLate = (): void => {
-      if (performance.now() - sentAtMs >= assumeStuckAfterMs) this.#closeReusableAfterAbort(signal)
+      if (performance.now() - sentAtMs >= assumeStuckAfterMs) this.#closeReusableAfterAbort(signal, sentAtMs)
     }
     signal.addEventListener('abort', closeReusableIfLate)
     try {
       const response = await connection.send(request)
-      if (!connection.isMultiplexed) this.#closeReusableIfBodyAborted(response, signal)
+      if (!connection.isMultiplexed) {
+        this.#aliveAtMs.set(connection, sentAtMs)
+        this.#closeReusableIfBodyAborted(response, signal, sentAtMs)
+      }
       return response
     } finally {
       signal.removeEventListener('abort', closeReusableIfLate)
@@ -107,8 +112,8 @@ export class HttpConnectionPool {
    * Unlike HTTP/2, HTTP/1.1 has no ping that would find dead idle connections. So any abort while the body is being
    * read closes them, however soon it comes.
    */
-  #closeReusableIfBodyAborted(response: WireResponse, signal: AbortSignal): void {
-    const onAbort = (): void => this.#closeReusableAfterAbort(signal)
+  #closeReusableIfBodyAborted(response: WireResponse, signal: AbortSignal, sentAtMs: number): void {
+    const onAbort = (): void => this.#closeReusableAfterAbort(signal, sentAtMs)
     signal.addEventListener('abort', onAbort)
     response.body.once('close', () => signal.removeEventListener('abort', onAbort))
   }
@@ -116,10 +121,15 @@ export class HttpConnectionPool {
   /**
    * Makes the next request open a new connection. An abort may mean that the caller timed out.
    * Whatever made that request hang, such as a stuck load balancer, may affect every reusable connection.
+   *
+   * A superseded request was only slow, unless a later one overtook it over HTTP/1.1. The connection of that one stays.
    */
-  #closeReusableAfterAbort({ reason }: AbortSignal): void {
-    if (reason === superseded) return
-    for (const connection of this.#connections) if (connection.canSend()) connection.closeWhenIdle()
+  #closeReusableAfterAbort({ reason }: AbortSignal, sentAtMs: number): void {
+    const isKept = (connection: HttpConnection): boolean =>
+      reason === superseded && (this.#aliveAtMs.get(connection) ?? sentAtMs) > sentAtMs
+    if (reason === superseded && ![...this.#connections].some(isKept)) return
+    for (const connection of this.#connections)
+      if (connection.canSend() && !isKept(connection)) connection.closeWhenIdle()
   }
 
   /** Waits for a new connection. With HTTP/2, concurrent requests share one connection attempt. */
