@@ -88,17 +88,17 @@ function watchKind(
   let hasListed = false
   // The keys received since the latest list began. An indexed object that the complete list lacks has been deleted.
   let listedKeys = new Set<string>()
-  const apply = (object: KubeObject): void => {
+  const apply = (object: KubeObject, isListed: boolean): void => {
     const { namespace = '', name = '' } = object.metadata ?? {}
     const key = `${namespace}/${name}`
     const triggerMs = kind === 'EndpointSlice' ? triggerTimeMs(object) : undefined
-    // The first list has old changes, and a relist repeats them.
-    const isNewChange = hasListed && triggerMs !== indexedObjects.get(key)?.triggerMs
+    // The first list has old changes, and a relist repeats them. Changes within one second share a trigger time.
+    const isNewChange = !isListed || (hasListed && triggerMs !== indexedObjects.get(key)?.triggerMs)
     indexedObjects.set(key, { namespace, name, triggerMs })
     try {
       index.apply({ kind, namespace, name, object }, Date.now())
       // The DNS programming latency is the time from the change of the endpoints until DNS serves it.
-      const latency = isNewChange ? programmingLatency(index, object, Date.now()) : undefined
+      const latency = isNewChange && triggerMs !== undefined ? programmingLatency(index, object, Date.now()) : undefined
       if (latency !== undefined) {
         const { serviceKind, seconds } = latency
         metrics.observe('coredns_kubernetes_dns_programming_duration_seconds', [serviceKind], seconds)
@@ -128,7 +128,7 @@ function watchKind(
         return
       case 'initApply':
       case 'apply':
-        apply(event.object)
+        apply(event.object, event.type === 'initApply')
         return
       case 'initDone':
         for (const key of [...indexedObjects.keys()]) if (!listedKeys.has(key)) remove(key)

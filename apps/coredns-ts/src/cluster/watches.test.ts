@@ -100,8 +100,8 @@ it("passes a plugin's namespace, label selector and transform to the source", ()
 })
 
 it('measures the programming latency of a new change, but not of the first list or a relist', async () => {
-  const triggeredAgo = (seconds) => {
-    const slice = endpointSlice('shop/tea', ['10.244.0.5'])
+  const triggeredAgo = (seconds, addresses = ['10.244.0.5']) => {
+    const slice = endpointSlice('shop/tea', addresses)
     const time = new Date(Date.now() - seconds * 1000).toISOString()
     const annotations = { 'endpoints.kubernetes.io/last-change-trigger-time': time }
     return { ...slice, metadata: { ...slice.metadata, annotations } }
@@ -123,7 +123,10 @@ it('measures the programming latency of a new change, but not of the first list 
   expect(await measuredAfter(20_000)).toBe(0)
   sources.EndpointSlice.modify(triggeredAgo(2))
   expect(await measuredAfter(0)).toBe(1)
+  // A second Pod that became ready within the same second.
+  sources.EndpointSlice.modify(triggeredAgo(2, ['10.244.0.5', '10.244.0.6']))
+  expect(await measuredAfter(0)).toBe(2)
   sources.EndpointSlice.silently(() => sources.EndpointSlice.modify(triggeredAgo(1)))
   relist()
-  expect(await measuredAfter(20_000)).toBe(2)
+  expect(await measuredAfter(20_000)).toBe(3)
 })
