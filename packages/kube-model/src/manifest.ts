@@ -9,7 +9,7 @@ import { createPositionFinder } from './decode/position-finder.ts'
 import type { KubeObject } from './objects/meta.ts'
 import type { Position, Problem } from './problem.ts'
 
-export { decodeDocuments } from './decode/decode-documents.ts'
+export { decodeDocuments, decodeFirstDocument } from './decode/decode-documents.ts'
 export { decodeText } from './decode/decode-text.ts'
 export { type FieldPath, manifestLimits } from './decode/document.ts'
 export { parseYaml, printYaml, type YamlDocument } from './decode/plain-yaml.ts'

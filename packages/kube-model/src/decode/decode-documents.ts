@@ -2,7 +2,7 @@
 
 import { type DecodedDocument, manifestLimits } from './document.ts'
 import { decodeJsonStream } from './json-stream.ts'
-import { decodeYamlStream } from './yaml-stream.ts'
+import { decodeFirstYamlDocument, decodeYamlStream } from './yaml-stream.ts'
 
 /**
  * Returns the non-empty documents of a text, each with its value or a syntax error. As in kubectl, text that starts
@@ -13,6 +13,12 @@ export function decodeDocuments(text: string): readonly DecodedDocument[] {
     return [{ error: `larger than ${manifestLimits.maxBytes / 2 ** 20} MiB`, offset: 0 }]
   const withoutBom = text.startsWith('\ufeff') ? text.slice(1) : text
   return decodeJsonOrYaml(withoutBom).filter((document) => 'error' in document || document.value !== null)
+}
+
+/** Returns the first document, as kube-apiserver reads a YAML body. Unlike kubectl, it does not split the text first. */
+export function decodeFirstDocument(text: string): DecodedDocument {
+  const [json, ...rest] = /^\s*\{/.test(text) ? decodeJsonStream(text) : []
+  return json && [json, ...rest].every((document) => 'value' in document) ? json : decodeFirstYamlDocument(text)
 }
 
 function decodeJsonOrYaml(text: string): readonly DecodedDocument[] {

@@ -35,6 +35,15 @@ export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   return [...documents, decodeDocument(text.slice(start), start, budget)]
 }
 
+/** Returns the first document by the rules of YAML, which allow directives before `---` and content after it. */
+export function decodeFirstYamlDocument(text: string): DecodedDocument {
+  const marker = /^(?:---|\.\.\.)(?!\S)/gm
+  // The first line that is neither blank, a comment nor a directive starts the document, even if it is a marker.
+  marker.lastIndex = text.search(/^(?!%)[ \t]*[^#\s]/m) + 1
+  const budget = { remainingValues: text.length + manifestLimits.maxAliasNodes }
+  return decodeDocument(text.slice(0, marker.exec(text)?.index), 0, budget)
+}
+
 /** The budget that remains after a document with an error, so that small documents after it can still be decoded. */
 const minValuesAfterError = 10_000
 

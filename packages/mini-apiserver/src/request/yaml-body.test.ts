@@ -1,0 +1,30 @@
+import { describe, expect, it } from 'vitest'
+import { createTestServer } from '../fixtures/in-process.ts'
+
+const head = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n'
+const block = `${head}data: {a: b}\n`
+const flow = '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: b}}'
+
+// The statuses are those of kube-apiserver 1.34.
+describe.each([
+  ['POST /api/v1/namespaces/default/configmaps', 'application/yaml'],
+  ['PATCH /api/v1/namespaces/default/configmaps/a', 'application/apply-patch+yaml'],
+])('%s', (request, type) => {
+  const send = (body, validation = 'Warn') =>
+    createTestServer().sendRequest(`${request}?fieldManager=test&fieldValidation=${validation}`, body, type)
+
+  it.each([
+    ['a directive', `%YAML 1.1\n---\n${block}`],
+    ['content on the line of ---', `--- ${flow}\n`],
+    ['a tag on the line of ---', `# comment\n--- !!map\n${block}`],
+    ['CR as the line break', `# comment\n---\n${block}`.replaceAll('\n', '\r')],
+    ['a broken second document', `---\n${block}--- [\n`],
+    ['text after the end marker', `${block}...\n[\n`],
+  ])('reads a body with %s', async (_title, body) => {
+    expect(await send(body)).toMatchObject({ status: 201, body: { data: { a: 'b' } } })
+  })
+
+  it('does not skip an empty first document', async () => {
+    expect((await send(`---\n---\n${block}`)).body.status).toBe('Failure')
+  })
+})
