@@ -21,8 +21,8 @@ export type DecodedDocument =
       readonly offset: number
       /** Returns the offset of a field, or of its nearest existing ancestor. It is computed on demand. */
       readonly offsetOf: (path: FieldPath) => number
-      /** Returns the keys that a mapping repeats with a different value. They are computed on demand. */
-      readonly repeatedKeys?: () => readonly RepeatedKey[]
+      /** Returns the keys that a mapping repeats with a different value, or with any if `includesEqual`, on demand. */
+      readonly repeatedKeys?: (includesEqual?: boolean) => readonly RepeatedKey[]
     }
   | { readonly error: string; readonly offset: number }
 

@@ -17,7 +17,7 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
         value,
         offset,
         offsetOf: (path) => findFieldOffset(text, offset, path, membersCache),
-        repeatedKeys: () => repeatedKeys(text.slice(offset, end), offset, value),
+        repeatedKeys: (includesEqual = false) => repeatedKeys(text.slice(offset, end), offset, value, includesEqual),
       })
       at = skipWhitespace(text, end)
     } catch (error) {
@@ -123,7 +123,12 @@ function skipWhitespace(text: string, start: number): number {
  * colon, so duplicates exist only if the text has more colons outside strings than the parsed value has keys. Only then
  * is the text parsed again, with the YAML parser, which can locate them.
  */
-function repeatedKeys(text: string, documentOffset: number, value: unknown): readonly RepeatedKey[] {
+function repeatedKeys(
+  text: string,
+  documentOffset: number,
+  value: unknown,
+  includesEqual: boolean,
+): readonly RepeatedKey[] {
   let colons = 0
   for (let at = 0; at < text.length; at++) {
     if (text[at] === '"') at = endOfString(text, at) - 1
@@ -131,7 +136,7 @@ function repeatedKeys(text: string, documentOffset: number, value: unknown): rea
   }
   if (colons === countKeys(value)) return []
   try {
-    return findRepeatedYamlKeys(text, documentOffset)
+    return findRepeatedYamlKeys(text, documentOffset, includesEqual)
   } catch {
     // The YAML parser rejects some valid JSON. Such a document is still used, without this check.
     return []

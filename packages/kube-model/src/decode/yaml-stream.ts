@@ -58,7 +58,9 @@ function decodeDocument(text: string, documentOffset: number, budget: ValueBudge
       value,
       offset,
       offsetOf: (path) => (path.length === 0 ? offset : documentOffset + offsetOf(path)),
-      ...(hasRepeatedKey && { repeatedKeys: () => findRepeatedYamlKeys(text, documentOffset, budget) }),
+      ...(hasRepeatedKey && {
+        repeatedKeys: (includesEqual) => findRepeatedYamlKeys(text, documentOffset, includesEqual, budget),
+      }),
     }
   } catch (error) {
     // This document's aliases may have used up the shared budget.
@@ -86,7 +88,7 @@ function loadDocument(text: string): { readonly loaded: unknown; readonly hasRep
 }
 
 /**
- * Returns the keys that a document repeats with a different value.
+ * Returns the keys that a document repeats with a different value, or with any if `includesEqual`.
  *
  * @param documentOffset - the offset of the document in its stream
  * @param budget - limits alias expansion while the values of a repeated key are compared
@@ -94,13 +96,14 @@ function loadDocument(text: string): { readonly loaded: unknown; readonly hasRep
 export function findRepeatedYamlKeys(
   text: string,
   documentOffset: number,
+  includesEqual = false,
   budget: ValueBudget = { remainingValues: 0 },
 ): readonly RepeatedKey[] {
   // Each comparison converts two values with `toJson`, so raise the budget by twice the size of the document.
   budget.remainingValues = Math.max(budget.remainingValues, 0) + 2 * text.length
   const isEqual = (a: unknown, b: unknown): boolean => {
     try {
-      return deepEqual(toJson(a, 0, budget), toJson(b, 0, budget))
+      return !includesEqual && deepEqual(toJson(a, 0, budget), toJson(b, 0, budget))
     } catch {
       // A value that cannot be converted, such as one that exceeds the budget, counts as different.
       return false

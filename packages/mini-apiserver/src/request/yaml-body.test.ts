@@ -27,4 +27,12 @@ describe.each([
   it('does not skip an empty first document', async () => {
     expect((await send(`---\n---\n${block}`)).body.status).toBe('Failure')
   })
+
+  it.each([`${head}data: {a: b, a: b}\n`, flow.replace('a: b', 'a: b, a: b').replaceAll(/\w+/g, '"$&"')])(
+    'rejects a key that is repeated with the same value only if strict: %j',
+    async (body) => {
+      expect((await send(body, 'Strict')).status).toBe(400)
+      expect((await send(body)).status).toBe(201)
+    },
+  )
 })
