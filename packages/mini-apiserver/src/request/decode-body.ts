@@ -7,6 +7,7 @@ import type { ApiKind } from '../kinds/define-kind.ts'
 import { DecodeError } from '../schema/decode-errors.ts'
 import type { DecodedObject } from '../schema/decode-json.ts'
 import { findDuplicateFields } from '../schema/duplicate-fields.ts'
+import { maxBodyBytes } from './body-limit.ts'
 import { decodeProtobuf } from './protobuf.ts'
 import { parseYamlBody } from './yaml-body.ts'
 
@@ -16,9 +17,6 @@ export interface DecodedBody {
   /** The messages for the `Warning` headers. */
   readonly warnings: readonly string[]
 }
-
-/** The maximum size of a request body. */
-export const maxBodyBytes: number = 3 * 1024 * 1024
 
 const acceptedMediaTypes = 'application/json, application/yaml, application/vnd.kubernetes.protobuf'
 

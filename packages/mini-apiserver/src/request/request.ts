@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http'
 import { ApiStatusError } from '../api-status.ts'
 import type { User } from '../users.ts'
-import { maxBodyBytes } from './decode-body.ts'
+import { maxBodyBytes } from './body-limit.ts'
 
 /** A request, independent of the connection that it arrived on. */
 export interface ApiRequest {

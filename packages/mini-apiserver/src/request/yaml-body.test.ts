@@ -35,4 +35,15 @@ describe.each([
       expect((await send(body)).status).toBe(201)
     },
   )
+
+  it('accepts many aliases of a long string', async () => {
+    const aliases = Array.from({ length: 150 }, (_, at) => `  k${at}: *a\n`).join('')
+    expect((await send(`${head}data:\n  a: &a ${'x'.repeat(5000)}\n${aliases}`)).status).toBe(201)
+  })
+
+  it('rejects aliases that expand beyond the size of a body', async () => {
+    const list = (alias) => `[${Array(200).fill(alias)}]`
+    const body = `${head}a: &a ${'x'.repeat(20_000)}\nb: &b ${list('*a')}\nc: ${list('*b')}\n`
+    expect(await send(body)).toMatchObject({ status: 400, body: { message: expect.stringContaining('aliasing') } })
+  })
 })
