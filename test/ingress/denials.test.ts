@@ -152,6 +152,26 @@ it.each([
   },
 )
 
+describe("a younger Ingress's alias", () => {
+  const alias = { 'server-alias': 'old.example.org' }
+  const others = [ingress('blog', 'site', alias, { host: 'b.example.org' })]
+  const statusAfter = async (...versions) =>
+    (
+      await afterUpdates(
+        versions.map((one) => admin(one)),
+        { others },
+      )
+    ).statusOf('/', 'old.example.org')
+
+  it('stays if only a rejected update has that name', async () => {
+    expect(await statusAfter({}, { ...alias, ...typo })).toBe(200)
+  })
+
+  it('gets no name that a last good version or its denial still serves', async () => {
+    expect([await statusAfter(alias, typo), await statusAfter(alias, { ...allowlist, ...typo })]).toEqual([404, 503])
+  })
+})
+
 it('a denied Ingress that a ConfigMap edit releases is found again without a search among the served ones', async () => {
   const testsBeside = async (count) => {
     const others = times(count, (at) => ingress('news', `site-${at}`, { 'configuration-snippet': `expires ${at}h;` }))

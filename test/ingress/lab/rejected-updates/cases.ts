@@ -145,6 +145,12 @@ export function generateCase(seed) {
       cause !== 'disabled' && gains((version) => version.protections.flatMap(({ hostCheck }) => hostCheck ?? []))
         ? update.hosts
         : [],
+    /** The aliases that stay with the last good version's hosts, although the update drops them. */
+    droppedAliases: before.aliases.filter((alias) => !update.aliases.includes(alias)),
+    /** A denial has the hosts and paths of both versions, which decide whose `app-root` redirects a server's `/`. */
+    mayMoveAppRoot: update.hosts !== before.hosts || update.paths !== before.paths,
+    /** If the update changes its hosts, a neighbour's alias may move to a server where these paths are closed. */
+    pathsOnMovedAliases: update.hosts === before.hosts ? [] : [...before.paths, ...update.paths],
     /** The literal prefix of the regexes, if one is unusable. */
     closedPrefix: cause === 'regex' ? '/admin/' : undefined,
   }

@@ -79,7 +79,9 @@ function createRouteFinder(objects) {
 
 /** Returns one line for each violated property, with its first request. */
 export function findViolations(generated, fixed, responses) {
-  const { team, addsProtection, losesHostSettings, closedHosts, closedPrefix } = generated
+  const { team, addsProtection, losesHostSettings, closedHosts, closedPrefix, mayMoveAppRoot } = generated
+  const isDroppedAlias = ({ host }) =>
+    generated.droppedAliases.some((alias) => [host, host.replace(/^[^.]+/, '*')].includes(alias))
   const [routeBefore, routeAfter] = [generated.routingBefore, generated.routingAfter].map((objects) =>
     createRouteFinder([...fixed, ...objects]),
   )
@@ -109,7 +111,11 @@ export function findViolations(generated, fixed, responses) {
       continue
     }
     if (addsProtection && after.answer === 'refused' && teams.includes(meanwhile.answer))
-      check('nothing opens', routeAfter(request).team !== team)
+      check(
+        'nothing opens',
+        routeAfter(request).team !== team ||
+          (isDroppedAlias(request) && meanwhile.answer === before.answer && meanwhile.answer !== team),
+      )
     if (!addsProtection && !generated.mayAddProtection)
       check('without a new protection, the last good version stays', responses.version === 'last-good')
 
@@ -117,7 +123,13 @@ export function findViolations(generated, fixed, responses) {
     if (before.answer !== after.answer || (meanwhile.answer === before.answer && keepsCertificate)) continue
     const route = routeAfter(request)
     if (route.team === undefined || route.team === team || route.team !== routeBefore(request).team) continue
-    const mayClose = closedHosts.includes(route.host) || (closedPrefix && request.path.startsWith(closedPrefix))
+    if (mayMoveAppRoot && request.path === '/' && [before.status, meanwhile.status].includes(302)) continue
+    const hasMoved = route.host !== routeBefore(request).host
+    const isOwnPath = generated.pathsOnMovedAliases.some((path) => request.path.startsWith(path))
+    if (hasMoved && isOwnPath && meanwhile.status === 503) continue
+    const servers = isDroppedAlias(request) ? [route.host, routeBefore(request).host] : [route.host]
+    const mayClose =
+      servers.some((host) => closedHosts.includes(host)) || (closedPrefix && request.path.startsWith(closedPrefix))
     if (mayClose && ['refused', 'healthy'].includes(meanwhile.answer)) continue
     check(
       before.answer === 'refused' ? 'nothing else opens' : 'nothing else closes',

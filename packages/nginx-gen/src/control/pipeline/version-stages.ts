@@ -6,13 +6,14 @@
 // The chosen version is the Ingress as it is in the cluster, the last one that nginx accepted (`last-good`), or a
 // *denial*, a substitute whose paths answer 503. See choose-version.ts.
 
-import { deepEqual, keyOf, type Problem, printRef, refOf } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, keyOf, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { buildIngressClaimant, type HostClaimant } from '../../read/claims/claims.ts'
 import { planOwnerRecord, readRecordedOwners } from '../../read/claims/owner-record.ts'
 import { competesWithAliases, decideAliasOwnership, decideHostOwnership } from '../../read/claims/ownership.ts'
 import { rejectedListeners } from '../../read/claims/without-claims.ts'
 import { restrictIngress } from '../../read/translate/allowed-part.ts'
 import { findIngressesOverBlockLimit, needsServerBlocks, serverBlockLimit } from '../../read/translate/block-budget.ts'
+import { denialMarkerOf } from '../../read/translate/denial.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { chooseVersion } from './choose-version.ts'
@@ -52,7 +53,7 @@ export function addVersionStages(parts: StageContext): VersionStages {
     const { inCluster, chosen } = chooseVersion(key, parts)
     if (inCluster === undefined) return
     const { annotationsPrefix, hostOwnership } = settings().context.options
-    const claimant = buildIngressClaimant(inCluster, annotationsPrefix, chosen?.lastGood)
+    const claimant = claimantOf(inCluster, chosen, annotationsPrefix, hostOwnership)
     // `--host-ownership` reserves host names for their owners. Without it, only exact `server-alias` names can be lost.
     if (hostOwnership || claimant.claims.some(competesWithAliases)) claimants.put(key, claimant)
     if (chosen === undefined) return
@@ -102,4 +103,20 @@ export function addVersionStages(parts: StageContext): VersionStages {
     if (ingress !== undefined) outputs.servedIngresses.put(key, { ingress, inCluster, isDenied })
   })
   return { ingressStage, ownershipStage, claimants: allClaimants }
+}
+
+/** An Ingress claims the names of its current version, and those of a last good version that are still served. */
+function claimantOf(
+  inCluster: Ingress,
+  chosen: ChosenIngress | undefined,
+  prefix: string,
+  hostOwnership: boolean,
+): HostClaimant {
+  if (chosen?.lastGood === undefined) return buildIngressClaimant(inCluster, prefix)
+  if (chosen.version !== 'last-good') {
+    const servesOldNames = denialMarkerOf(chosen.parsed.ingress)?.versions !== undefined
+    return buildIngressClaimant(inCluster, prefix, servesOldNames ? chosen.lastGood : inCluster)
+  }
+  // Without a record of owners, a new alias that is not served would take the name from a younger Ingress.
+  return buildIngressClaimant(hostOwnership ? inCluster : chosen.lastGood, prefix, chosen.lastGood)
 }
