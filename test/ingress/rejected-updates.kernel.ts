@@ -71,10 +71,11 @@ describe.skipIf(whyNoIngress() !== undefined)('a rejected update', () => {
     try {
       await apply(generated.before)
       await expectResponses(simulated.before)
-      const loggedChars = world.daemon.output().length
+      // Only the end of the output is kept, so a position in it would move.
+      const lastLines = world.daemon.output().slice(-300)
       await apply(generated.spoiled)
       const outcome = { wanted: '', 'last-good': 'its last good version is served' }[simulated.version]
-      const isReported = () => new RegExp(outcome ?? 'access rules').test(world.daemon.output().slice(loggedChars))
+      const isReported = () => new RegExp(outcome ?? 'access rules').test(world.daemon.output().split(lastLines).at(-1))
       await world.daemon.waitUntil(isReported, 60_000)
       await expectResponses(simulated.meanwhile)
       await apply(generated.after)

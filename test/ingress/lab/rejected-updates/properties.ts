@@ -26,7 +26,8 @@ function answerOf({ kind, by, status, receivingBackends }) {
   if (kind === 'proxied') return receivingBackends[0].backend.service.namespace
   if (kind === 'redirected') return 'redirect'
   if (kind === 'unknown' || kind === 'no-endpoints') throw new Error(`expected a decided outcome, got ${kind} ${by}`)
-  if (status === 200) return 'healthy'
+  // The status assumes that the client has credentials.
+  if (status === 200 && kind !== 'needs-credentials') return 'healthy'
   return by === 'no-rule' ? 'not found' : 'refused'
 }
 
