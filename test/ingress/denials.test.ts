@@ -86,13 +86,24 @@ describe('the denial of an update', () => {
   })
 
   it("does not bring the last good snippet to another team's host", async () => {
-    const others = [ingress('news', 'site', {}, { host: 'b.example.org' })]
+    const others = [ingress('blog', 'site', {}, { host: 'b.example.org' })]
     const versions = [
       admin({ 'server-snippet': 'deny all;' }),
       admin({ ...allowlist, ...typo }, { host: 'b.example.org' }),
     ]
     const { statusOf } = await afterUpdates(versions, { others })
     expect([statusOf('/admin', 'b.example.org'), statusOf('/', 'b.example.org')]).toEqual([503, 200])
+  })
+
+  it.each([
+    ['stays behind the last good snippet', { 'server-snippet': 'deny all;' }, 403],
+    ['follows the update without such a snippet', {}, 200],
+  ])("has an alias that, after a move to another team's host, %s", async (_, snippet, status) => {
+    const kept = { 'server-alias': 'old.example.org', ...snippet }
+    const others = [ingress('blog', 'site', {}, { host: 'b.example.org' })]
+    const moved = admin({ ...kept, ...allowlist, ...typo }, { host: 'b.example.org' })
+    const { statusOf } = await afterUpdates([admin(kept), moved], { others: [neighbour, ...others] })
+    expect([statusOf('/', 'old.example.org'), statusOf('/admin', 'old.example.org')]).toEqual([status, 503])
   })
 
   it("is not passed to a backend by the snippet's error page", async () => {

@@ -110,7 +110,7 @@ function claimantOf(
   inCluster: Ingress,
   chosen: ChosenIngress | undefined,
   prefix: string,
-  hostOwnership: boolean,
+  hostOwnership: boolean | undefined,
 ): HostClaimant {
   if (chosen?.lastGood === undefined) return buildIngressClaimant(inCluster, prefix)
   if (chosen.version !== 'last-good') {

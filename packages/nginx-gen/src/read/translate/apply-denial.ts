@@ -40,7 +40,7 @@ export function applyDenial(
     const isOld = versions?.lastGoodHosts.has(host) ?? true
     const isCurrent = versions?.currentHosts.has(host) ?? true
     const kept = isOld ? parsed.features : newHostFeatures
-    // An alias of both versions follows the current one.
+    // An alias of both versions follows the current one, if `currentAliases` has it.
     const names = aliases
       .map(({ name }) => name)
       .filter((name) => (versions?.currentAliases.has(name) ? isCurrent : isOld))

@@ -12,6 +12,7 @@ import {
   type DenialMode,
   denialMarker,
   deniedRules,
+  hostProtectionOf,
   isCanary,
   usesRegexPaths,
 } from './denial.ts'
@@ -46,8 +47,11 @@ export function buildUpdateDenial(
   const rules = [...currentRules, ...withoutPathsOf(closesOldPaths ? currentRules : previousRules, previousRules)]
 
   const texts = new Map(annotationTextsOf(previous, context.options))
-  const currentAliases = validAliasesOf(current, base, mode)
-  const aliases = new Set([...splitList(texts.get('server-alias') ?? ''), ...currentAliases])
+  const previousAliases = splitList(texts.get('server-alias') ?? '')
+  // An alias stays on the hosts that have the last good host-wide protection, which a new host does not get.
+  const staying = hostProtectionOf(previous, context) === undefined ? [] : previousAliases
+  const currentAliases = validAliasesOf(current, base, mode).filter((alias) => !staying.includes(alias))
+  const aliases = new Set([...previousAliases, ...currentAliases])
   texts.set('server-alias', [...aliases].join())
   const hostAnnotations = [...texts]
     .filter(([name, text]) => hostAnnotationPattern.test(name) && text !== '')
