@@ -5,7 +5,6 @@
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { ReloadCause } from '@kubewire/nginx-gen/internal'
-import { fakeIssuer } from '../certificates/fake-certificate.ts'
 import { registerControllerMetrics } from './metric-definitions.ts'
 import type { SeriesLabels } from './series-table.ts'
 
@@ -47,12 +46,14 @@ export interface ControllerMetrics {
    */
   setOrphanIngresses(list: () => readonly OrphanIngressSeries[]): void
   /** Replaces the expiry times and details of the served certificates. The fake certificate gets no expiry time. */
-  setCertificates(list: readonly CertificateDetails[], hostsWithFakeCertificate: readonly string[]): void
+  setCertificates(list: readonly CertificateDetails[], fakeCertificates: readonly CertificateLabels[]): void
   /** Sets the Ingresses that are quarantined, that is, excluded because `nginx -t` fails with them. */
   setQuarantinedIngresses(list: readonly IngressLabels[]): void
   /** Sets the other Ingresses that have an error. */
   setRejectedIngresses(list: readonly IngressLabels[]): void
 }
+
+export type CertificateLabels = Omit<CertificateDetails, 'notAfterMs'>
 
 export type IngressLabels = { readonly namespace: string; readonly ingress: string }
 
@@ -164,7 +165,7 @@ export function createControllerMetrics(
       ),
     setRejectedIngresses: (list) =>
       registered.setRejected(() => list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 }))),
-    setCertificates: (list, hostsWithFakeCertificate) => {
+    setCertificates: (list, fakeCertificates) => {
       registered.setExpiryTimes(() =>
         list.map((details) => ({
           labels: certificateLabels(details, className),
@@ -172,7 +173,7 @@ export function createControllerMetrics(
         })),
       )
       registered.setCertificateInfo(() =>
-        [...list, ...hostsWithFakeCertificate.map(fakeCertificateDetails)].map((details) => ({
+        [...list, ...fakeCertificates].map((details) => ({
           labels: {
             ...certificateLabels(details, className),
             issuer_common_name: details.issuerCommonName,
@@ -187,13 +188,8 @@ export function createControllerMetrics(
   }
 }
 
-function fakeCertificateDetails(host: string): Omit<CertificateDetails, 'notAfterMs'> {
-  const unknown = { namespace: '', secretName: '', identifier: '', serialNumber: '', publicKeyAlgorithm: '' }
-  return { ...unknown, host, issuerCommonName: fakeIssuer.commonName, issuerOrganization: fakeIssuer.organization }
-}
-
 function certificateLabels(
-  { host, namespace, secretName, identifier }: Omit<CertificateDetails, 'notAfterMs'>,
+  { host, namespace, secretName, identifier }: CertificateLabels,
   className: string,
 ): SeriesLabels {
   return { class: className, host, namespace, secret_name: secretName, identifier }

@@ -9,7 +9,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { ControllerMetrics, IngressLabels } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
-import { createIsSeriesServed, listHostsWithFakeCertificate, listServedCertificates } from './model-metrics.ts'
+import { createIsSeriesServed, listFakeCertificates, listServedCertificates } from './model-metrics.ts'
 import { buildOrphanSeries } from './orphan-ingresses.ts'
 import { isRejectedSetting } from './problem-classes.ts'
 
@@ -48,7 +48,7 @@ export function createClusterMetrics(
     update(model) {
       const { quarantine, outputs } = pipeline
       if (isStale) {
-        metrics.setCertificates(listServedCertificates(model), listHostsWithFakeCertificate(model))
+        metrics.setCertificates(listServedCertificates(model), listFakeCertificates(model))
         // An orphan is an Ingress with a path that lacks its Service or endpoints. `lastGood` holds the last version of
         // each Ingress that nginx accepted.
         metrics.setOrphanIngresses(() => buildOrphanSeries(model, quarantine.lastGood.ingresses.values()))

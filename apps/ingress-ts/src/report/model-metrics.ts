@@ -5,7 +5,8 @@
 // Ingress, path and backend that it comes from. Gateway API routes, such as HTTPRoutes, are under `model.gateway`.
 
 import type { Certificate, Model } from '@kubewire/nginx-gen'
-import type { CertificateDetails } from '../metrics/metrics.ts'
+import { fakeIssuer } from '../certificates/fake-certificate.ts'
+import type { CertificateDetails, CertificateLabels } from '../metrics/metrics.ts'
 import type { SeriesLabels } from '../metrics/series-table.ts'
 
 /** Returns a function that reports whether the path and backend of a request metric series still exist. */
@@ -40,10 +41,12 @@ export function listServedCertificates(model: Model): readonly CertificateDetail
   })
 }
 
-/** Returns the hosts that get the controller's self-signed certificate, because there is no other default. */
-export function listHostsWithFakeCertificate(model: Model): readonly string[] {
+/** Returns the details for each host that gets the controller's self-signed certificate, for lack of another default. */
+export function listFakeCertificates(model: Model): readonly CertificateLabels[] {
   if (model.tls.defaultCertificate !== undefined) return []
-  return listCertificateIds(model).flatMap(([host, id]) => (id === 'default' ? host : []))
+  const unknown = { namespace: '', secretName: '', identifier: '', serialNumber: '', publicKeyAlgorithm: '' }
+  const fake = { ...unknown, issuerCommonName: fakeIssuer.commonName, issuerOrganization: fakeIssuer.organization }
+  return listCertificateIds(model).flatMap(([host, id]) => (id === 'default' ? { ...fake, host } : []))
 }
 
 function listCertificateIds(model: Model): readonly (readonly [host: string, id: string])[] {
