@@ -18,7 +18,7 @@ export interface IncidentRun extends WatchedDaemon {
   close(): Promise<void>
 }
 
-export const zoneFile = '@ 60 IN SOA ns hostmaster 1 60 60 60 60\nwww 60 IN A 192.0.2.80\n'
+const zoneFile = '@ 60 IN SOA ns hostmaster 1 60 60 60 60\nwww 60 IN A 192.0.2.80\n'
 
 /** A plugin with a bug, which the name `bug.test` meets. */
 const extension = `export default ({ definePlugin, next }) => [definePlugin({

@@ -11,7 +11,7 @@ import { requests, teams, testConfig } from './cases.ts'
  * Returns the response to each request. Its `answer` is the team whose backend it reaches, `refused`, `redirect`,
  * `healthy` or `not found`. `certificate` is the team whose certificate is served.
  */
-export function simulateResponses(model, isNeeded = () => true) {
+function simulateResponses(model, isNeeded = () => true) {
   const certificates = new Map(model.tls.certificates.map(({ id, secret }) => [id, secret.namespace]))
   return requests.map((request) => {
     if (!isNeeded(request)) return undefined
