@@ -59,7 +59,7 @@ export { type DestinationQuery, parseDestinationName } from './read/destinations
 export { expandWithSearchList, parseSearchList, type SearchList } from './read/destinations/search-list.ts'
 export { configMapNamed, controllerConfigMaps } from './read/flags/controller-config-map.ts'
 export { argsOfControllerOptions } from './read/flags/from-flags.ts'
-export { type InstalledController, inferControllerOptions } from './read/flags/infer-options.ts'
+export { type InstalledController, inferControllerOptions, readControllers } from './read/flags/infer-options.ts'
 export { isUntestedNginx, newestTestedNginx } from './read/flags/nginx-version.ts'
 export { optionsOfExtension } from './read/model/extended-options.ts'
 export { serverChecksFor } from './read/model/server.ts'

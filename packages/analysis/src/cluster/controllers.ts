@@ -15,7 +15,12 @@ import { memoizeByIdentity, withoutUndefined } from '@kubewire/kube-model/intern
 import type { Translation } from '@kubewire/nginx-gen'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { configMapNamed, inferControllerOptions } from '@kubewire/nginx-gen/internal'
+import {
+  configMapNamed,
+  type InstalledController,
+  inferControllerOptions,
+  readControllers,
+} from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { hasAllOfKind } from '../input/completeness.ts'
 import { printObjectRef } from '../input/environments.ts'
@@ -64,6 +69,8 @@ interface ControllerRequest {
   readonly defaults?: readonly ControllerSetting[]
   /** Whether to allow snippets if the settings for them are unknown. */
   readonly assumesSnippets?: boolean
+  /** Selects the controller by the arguments of its container, instead of by its class. */
+  readonly args?: IngressOptions
 }
 
 const controllerCacheOf = memoizeByIdentity(
@@ -88,7 +95,12 @@ function buildController(input: Input, request: ControllerRequest): InferredCont
   const known = { input, isComplete }
   const objects = input.objects.filter(isAnalysedKind)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const { options: inferred, ofClass, ofOtherClasses } = inferControllerOptions(objects, userOptions, input.snapshot)
+  const chosen = request.args && ((one: InstalledController) => one.servesGateways && deepEqual(one.args, request.args))
+  const {
+    options: inferred,
+    ofClass,
+    ofOtherClasses,
+  } = inferControllerOptions(objects, userOptions, input.snapshot, chosen)
   const [installed, ...peers] = ofClass
   // Unlike the daemon's flag, `ingressClass` here asks for whichever controller serves that class.
   const controllerClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)?.spec?.controller
@@ -130,6 +142,16 @@ function buildController(input: Input, request: ControllerRequest): InferredCont
     namespaceDoubts: watched.doubts,
     otherWorkloads: new Set(ofOtherClasses.map(({ workload }) => printObjectRef(workload))),
   }
+}
+
+/** Returns the controllers that the input installs. */
+export const installedControllers: (input: Input) => readonly InstalledController[] = memoizeByIdentity(
+  ({ objects }: Input) => objects.filter(isAnalysedKind).flatMap(readControllers),
+)
+
+/** Reports whether two inferred controllers stand for one installation. */
+export function isSameInstallation(a: InferredController, b: InferredController): boolean {
+  return a === b || (a.optionsFromArgs !== undefined && deepEqual(a.optionsFromArgs, b.optionsFromArgs))
 }
 
 function findUnknownSettings(

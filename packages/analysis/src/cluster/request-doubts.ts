@@ -1,6 +1,6 @@
 // Says when one simulated ingress controller does not show what happens to a real request.
 
-import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import {
   type Decision,
@@ -16,6 +16,7 @@ import { watchDoubts } from './controller-doubts.ts'
 import type { InferredController } from './controllers.ts'
 import { type Doubt, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
 import { missingSetting, type Setting } from './doubt-reason.ts'
+import { otherControllerOf, type ServedGateways } from './gateway-controllers.ts'
 
 const hostOf = ({ host }: SimulatedRequest): string => host.replace(/\.?(?::\d+)?$/, '').toLowerCase()
 
@@ -23,6 +24,7 @@ const hostOf = ({ host }: SimulatedRequest): string => host.replace(/\.?(?::\d+)
 export function requestDoubts(
   known: KnownObjects,
   controller: InferredController,
+  gateways: ServedGateways,
   request: SimulatedRequest,
   isAlone: boolean,
 ): readonly Doubt[] {
@@ -34,11 +36,36 @@ export function requestDoubts(
   const elsewhere = isAlone ? [] : otherRouteDoubts(known, controller, hostOf(request), isServed)
   const route = gatewayTrace?.rules[0]?.route
   const gatewayObjects = route ? [route, gatewayTrace.listener.ref, gatewayTrace.port.gateway] : []
+  const serving = gatewayTrace && otherControllerOf(gateways, gatewayTrace.port.gateway, controller)
   return [
+    ...(serving ? otherSettingsDoubts(controller, serving, request) : []),
     ...ingressDoubts(controller, request, first),
     ...watchDoubts(controller.namespaceDoubts, gatewayObjects),
     ...elsewhere.map((doubt) => ({ ...doubt, allowsExpected: hasRule })),
     ...branches.flatMap(({ decision }) => backendDoubts(known, decision)),
+  ]
+}
+
+/** Doubts the response of a route, if the controller that serves its Gateway gives another. */
+function otherSettingsDoubts(
+  controller: InferredController,
+  serving: InferredController,
+  request: SimulatedRequest,
+): readonly Doubt[] {
+  const responsesOf = ({ translation }: InferredController): unknown =>
+    simulateController(translation.value, request).branches.map(({ trace, decision }) => [
+      decision.kind,
+      trace.outcome,
+      trace.responseHeaders,
+    ])
+  if (deepEqual(responsesOf(controller), responsesOf(serving))) return []
+  const value = serving.translation.value.options.controllerClass
+  return [
+    {
+      what: `another controller, with other settings, serves the routes of ${hostOf(request)}`,
+      reason: missingSetting({ name: 'flag', flag: 'controller-class', value }),
+      fix: 'test the connection from end to end',
+    },
   ]
 }
 

@@ -11,6 +11,7 @@ import { type ControllerSetting, type InferredController, inferController, other
 import { type ClusterCorefile, type Corefile, resolveCorefile } from './corefile.ts'
 import { findDnsOutage } from './dns-outage.ts'
 import { type Doubt, denialDoubts, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
+import { assignGateways, type ServedGateways } from './gateway-controllers.ts'
 import { type ClusterNetworks, resolveNetworks } from './networks.ts'
 import { packetDoubts, type TestedPacket } from './packet-doubts.ts'
 import { queryDoubts, type TestedQuery } from './query-doubts.ts'
@@ -41,6 +42,8 @@ export interface SimulatedCluster extends KnownObjects {
   controllerOf(className: string): InferredController
   /** The main controller and, unless a class was requested, one for each other class that appears to be ingress-nginx. */
   controllers(): readonly [InferredController, ...InferredController[]]
+  /** The Gateways of ingress-ts, each with the controller that serves it. */
+  gateways(): ServedGateways
   /** ingress-ts with the main controller's flags and ConfigMap, and with these settings where they have none. */
   replacement(defaults?: readonly ControllerSetting[]): InferredController
   readonly doubts: {
@@ -69,14 +72,20 @@ export function resolveCluster(input: Input, settings: ClusterSettings = {}): Si
   const controllerWith = (userOptions: IngressOptions): InferredController =>
     inferController(input, { userOptions, isComplete, assumesSnippets })
   const controller = once(() => controllerWith(ingress))
+  const { watchWithoutClass: _classless, controllerClass: _class, ingressClass: _name, ...shared } = ingress
   const controllerOf = (ingressClass: string): InferredController => {
     if (ingressClass === '') return controllerWith({ ...ingress, watchWithoutClass: true })
-    const { watchWithoutClass: _classless, controllerClass: _class, ...shared } = ingress
     const other = controllerWith({ ...shared, ingressClass })
     // The user's ConfigMap does not replace one that another controller names.
     const configMap = other.optionsFromArgs?.configMap
     return configMap && shared.configMap ? controllerWith({ ...shared, ingressClass, configMap }) : other
   }
+  const gateways = once(() =>
+    assignGateways(input, controller(), (args) => {
+      const userOptions = { ...shared, ...(args.configMap && { configMap: args.configMap }) }
+      return inferController(input, { userOptions, isComplete, assumesSnippets, args })
+    }),
+  )
   const ifDenial = ({ isDenial }: Expectation): readonly Doubt[] => (isDenial ? denialDoubts(known) : [])
   return {
     ...known,
@@ -88,9 +97,13 @@ export function resolveCluster(input: Input, settings: ClusterSettings = {}): Si
       controller(),
       ...(isClassRequested ? [] : otherNginxClasses(controller()).map(controllerOf)),
     ]),
+    gateways,
     replacement: (defaults = []) => inferController(input, { userOptions: ingress, isComplete, defaults }),
     doubts: {
-      request: (request) => [...requestDoubts(known, controller(), request, isClassRequested), ...ifDenial(request)],
+      request: (request) => [
+        ...requestDoubts(known, controller(), gateways(), request, isClassRequested),
+        ...ifDenial(request),
+      ],
       query: async (query) => {
         const outage = query.corefile === 'own' ? undefined : dnsOutage()
         return outage ? [outage] : [...(await queryDoubts(known, dns().runnable, query)), ...ifDenial(query)]

@@ -100,8 +100,6 @@ export interface EntryPoint {
   readonly hasOtherController: boolean
   /** True if the controller may be a cloud's load balancer, whose proxies are not Pods. */
   readonly mayBeCloudService: boolean
-  /** True if the main controller serves this class or Gateway, and does so on the controller's own address. */
-  readonly usesMainControllerAddress: boolean
   /** The simulated controller, if it serves this class or Gateway on its own HTTP and HTTPS ports. */
   readonly nginxController: InferredController | undefined
   /**

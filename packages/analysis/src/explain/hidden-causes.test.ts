@@ -126,7 +126,7 @@ const ownRange = (range) => [
 ]
 const secure = { to: 'https://shop.test/', credentials: ['all'] }
 it.each([
-  ["a route's own allow list with the client", ownRange('203.0.113.0/24'), {}, 'unknown'],
+  ["a route's own allow list with the client", ownRange('203.0.113.0/24'), {}, 'reaches'],
   ["a route's own allow list without the client", ownRange('192.0.2.0/24'), {}, 'fails'],
   [
     'a preflight behind a client certificate',

@@ -39,9 +39,9 @@ export interface OtherGatewayResolution {
  */
 export function resolveOtherGateways(
   snapshot: GatewaySnapshot,
-  ownGateways: GatewayResolution | undefined,
+  ownGateways: OwnGateways | undefined,
 ): OtherGatewayResolution {
-  return resolveCached(snapshot)(ownGateways ?? noGateways)
+  return resolveCached(snapshot)(ownGateways?.gateways.length ? ownGateways : noGateways)
 }
 
 type OwnGateways = Pick<GatewayResolution, 'gateways'>

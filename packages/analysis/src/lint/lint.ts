@@ -13,7 +13,8 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
-import type { InferredController } from '../cluster/controllers.ts'
+import { type InferredController, isSameInstallation } from '../cluster/controllers.ts'
+import { controllersOf, otherControllerOf, type ServedGateways } from '../cluster/gateway-controllers.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { ArgumentError } from '../errors.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
@@ -138,13 +139,16 @@ function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions
   const translated = runOptions.isComplete ? input : withoutPlaceholderSecrets(input)
   // `watchWithoutClass` is forced on, so that Ingresses without a class are checked too. The rule `ingress-of-nobody`
   // reports that they may not be served. It is skipped if the user has set that option, because they are served then.
-  const controllers = resolveCluster(translated, {
-    ...options,
-    ingress: { ...options.ingress, watchWithoutClass: true },
-  }).controllers()
-  const [main] = controllers
+  const cluster = resolveCluster(translated, { ...options, ingress: { ...options.ingress, watchWithoutClass: true } })
+  const ofClasses = cluster.controllers()
+  const [main] = ofClasses
+  const ofGateways = controllersOf(cluster.gateways())
+  const controllers = [
+    ...ofClasses,
+    ...ofGateways.filter((one) => !ofClasses.some((other) => isSameInstallation(one, other))),
+  ]
   const enabledRules = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
-  const snapshots = controllers.map((controller) => registerControllerSnapshot(controller, input))
+  const snapshots = controllers.map((controller) => registerControllerSnapshot(controller, input, cluster.gateways()))
   const otherIngresses = main.ignoredIngresses.filter(
     ({ metadata }) => !snapshots.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )
@@ -162,7 +166,7 @@ function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions
   }
   return {
     findings: withoutDuplicates(findings),
-    otherGateways: otherGateways(main),
+    otherGateways: otherGateways(main, cluster.gateways()),
     otherIngresses,
   }
 }
@@ -170,8 +174,8 @@ function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions
 // The rules that also apply to the Ingresses of other controllers.
 const anyClassRules = ['ingress-backend-missing', 'tls-secret-missing']
 
-function otherGateways({ snapshot, translation }: InferredController): readonly string[] {
-  const handled = new Set(translation.value.gateway?.resolution.gateways.map(({ object }) => object))
+function otherGateways({ snapshot }: InferredController, served: ServedGateways): readonly string[] {
+  const handled = new Set([...served.values()].map(({ gateway }) => gateway.object))
   return [...((snapshot as GatewaySnapshot).gateways ?? [])]
     .filter((one) => !handled.has(one))
     .map((one) => `${keyOf(one)} of class ${one.spec?.gatewayClassName}`)
@@ -182,9 +186,15 @@ function otherGateways({ snapshot, translation }: InferredController): readonly 
  * of the cluster), which the rules look up by that snapshot.
  */
 function registerControllerSnapshot(
-  { snapshot, translation, ignoredIngresses }: InferredController,
+  controller: InferredController,
   input: Input,
+  served: ServedGateways,
 ): ClusterSnapshot {
+  const { snapshot, translation, ignoredIngresses } = controller
+  const { gateway } = translation.value
+  const ports = gateway?.ports.filter((port) => !otherControllerOf(served, port.gateway, controller)) ?? []
+  // Requests to the Gateways of another controller do not get this one's settings.
+  const hasOtherPorts = gateway !== undefined && ports.length < gateway.ports.length
   const ignored = new Set(ignoredIngresses)
   const view = {
     ...snapshot,
@@ -192,6 +202,9 @@ function registerControllerSnapshot(
     secrets: input.snapshot.secrets,
     ingresses: snapshotOf([...snapshot.ingresses].filter((one) => !ignored.has(one))).ingresses,
   }
-  setTranslation(view, translation)
+  setTranslation(
+    view,
+    hasOtherPorts ? { ...translation, value: { ...translation.value, gateway: { ...gateway, ports } } } : translation,
+  )
   return view
 }

@@ -3,7 +3,9 @@
 // steps, each with a label (`where`), a text (`what`) and the objects that cause it (`origin`).
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
+import { simulateGateway } from '@kubewire/nginx-gen/gateway'
 import { simulateController } from '@kubewire/nginx-gen/internal'
+import { otherControllerOf } from '../cluster/gateway-controllers.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { explainOtherController } from '../engine/web/other-controller.ts'
@@ -58,7 +60,10 @@ export function explainIngress(
     httpRequest.headers ?? [],
     parseConnectionEnd(client.expandedText, client.snapshot).ip.text,
   )
-  const { snapshot, translation } = resolveCluster(input, { ingress: options }).controller()
+  const cluster = resolveCluster(input, { ingress: options })
+  const main = cluster.controller()
+  const gateway = simulateGateway(main.translation.value, request, httpRequest.gateway || undefined)?.port.gateway
+  const { snapshot, translation } = (gateway && otherControllerOf(cluster.gateways(), gateway, main)) ?? main
   // The translation has the controller's model of the nginx configuration, and the problems found while building it.
   const { value: model, problems } = translation
   // There is one branch for each weighted backend. `gatewayTrace` is set only if a Gateway got the request.

@@ -63,7 +63,9 @@ export function compareRequests(
     recordingMatchedRules(createRequestEvaluator(before, after, scope), ruleIds),
     recordingMatchedRules(createRequestEvaluator(after, before, scope), ruleIds),
   ] as const
-  const proxies = sampleTrustedProxies([before.model, after.model])
+  const proxies = sampleTrustedProxies(
+    sides.flatMap(({ model, gatewayModels }) => [model, ...new Set(gatewayModels.values())]),
+  )
   const routeHostnames = new Set(samplesOfRoutes.map(({ hostname }) => hostname))
   const findings = buildHostRequests(samples, isHostAffected).flatMap((directRequests) => {
     // Requests from a TLS-terminating proxy are added only for hosts with routes, because all Ingresses handle the

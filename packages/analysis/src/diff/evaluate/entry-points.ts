@@ -80,7 +80,7 @@ export function createRequestEvaluator(
   const gateways = specGatewaysByHostname(side)
   const managedGateways = (side.model.gateway?.ports ?? [])
     .map(({ gateway }) => printRef(gateway))
-    .filter((name) => !side.foreignGateways.has(name))
+    .filter((name) => !side.foreignGateways.has(name) && !side.gatewayModels.has(name))
   const hasCatchAll = listIngressPathRules([...side.snapshot.ingresses, ...otherSide.snapshot.ingresses]).some(
     ({ host }) => host === '',
   )
@@ -146,13 +146,15 @@ function simulateIngressClass(simulator: Simulator, model: Model, request: Simul
 /**
  * Returns the entry point at the address that the main controller shares with its Gateways. The request is first tried
  * on `foreignGatewayModel`, which is built without the controller's ConfigMap. That result is kept if a foreign Gateway
- * serves the request. Otherwise the controller's own `model` decides.
+ * serves the request. Otherwise the model of the controller that serves the Gateway or Ingress decides.
  */
 function simulateMainController(simulator: Simulator, request: SimulatedRequest): RankedEntryPoint {
-  const { model, foreignGatewayModel, foreignGateways } = simulator.side
+  const { foreignGatewayModel, foreignGateways, gatewayModels } = simulator.side
   const result = simulateController(simulator.prepareModel(foreignGatewayModel), request)
-  const isForeign = result.gatewayTrace !== undefined && foreignGateways.has(printRef(result.gatewayTrace.port.gateway))
-  if (isForeign || foreignGatewayModel === model) return entryPointOf(simulator, foreignGatewayModel, request, result)
+  const gateway = result.gatewayTrace ? printRef(result.gatewayTrace.port.gateway) : ''
+  const model = gatewayModels.get(gateway) ?? simulator.side.model
+  if (foreignGateways.has(gateway) || foreignGatewayModel === model)
+    return entryPointOf(simulator, foreignGatewayModel, request, result)
   return entryPointOf(simulator, model, request, simulateController(simulator.prepareModel(model), request))
 }
 
@@ -169,7 +171,7 @@ function evaluateGateway(
   const { side, prepareModel } = simulator
   const name = printRef(gateway.ref)
   const isManaged = !side.foreignGateways.has(name) && !gateway.isAssumed
-  const model = isManaged ? side.model : side.foreignGatewayModel
+  const model = isManaged ? (side.gatewayModels.get(name) ?? side.model) : side.foreignGatewayModel
   const result = gateway.isAssumed ? undefined : simulateController(prepareModel(model), request, keyOf(gateway.object))
   const simulatedEntryPoint = result?.gatewayTrace && entryPointOf(simulator, model, request, result)
   const paths = listenersFor(gateway, request).flatMap(

@@ -8,10 +8,12 @@ import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { type InferredController, otherNginxClasses } from '../../cluster/controllers.ts'
+import { type InferredController, installedControllers, otherNginxClasses } from '../../cluster/controllers.ts'
+import { otherControllerOf } from '../../cluster/gateway-controllers.ts'
 import { resolveCluster, type SimulatedCluster } from '../../cluster/resolve-cluster.ts'
 import { nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import { isAnalysedKind } from '../../input/api-versions.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
 import { buildAssumedSecrets } from '../../input/referenced-secrets.ts'
@@ -35,6 +37,8 @@ export interface DiffSide extends InferredController {
   readonly foreignGatewayModel: Model
   /** The Gateways of another implementation, as formatted by `printRef`. */
   readonly foreignGateways: ReadonlySet<string>
+  /** The models for the Gateways that another installation of ingress-ts serves, by `printRef`. */
+  readonly gatewayModels: ReadonlyMap<string, Model>
   /** The controllers of additional Ingress classes that appear to be ingress-nginx. */
   readonly otherControllers: readonly InferredController[]
 }
@@ -65,13 +69,10 @@ export function prepareDiffSides(
 
   // `vendorAnnotations` lists the keys of the annotations that a controller may act on.
   const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
-  const assumedObjects: KubeObject[] = [...assumedServices(inputs), ...buildAssumedSecrets(inputs)]
+  const assumedObjects = [...assumedServices(inputs), ...buildAssumedSecrets(inputs)]
 
-  // `isAnalysedKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for
-  // example.
-  if (isMigration)
-    for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isAnalysedKind))))
-      if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) assumedObjects.push(one)
+  const assumedFor = (input: Input): readonly KubeObject[] =>
+    isMigration ? [...assumedObjects, ...borrowedObjects(input, inputs)] : assumedObjects
 
   // All Ingresses without a class count as served in a migration, or if one of them has ingress-nginx annotations.
   const servesIngressesWithoutClass = isMigration || ingresses.some(isClasslessNginxIngress)
@@ -82,9 +83,25 @@ export function prepareDiffSides(
     resolveCluster(input, { ingress: options }).controller().unknownSettings.configMap
   const assumesSnippets = hasSnippet && lacksConfigMap(inputs[0]) === lacksConfigMap(inputs[1])
   return [
-    buildDiffSide(inputs[0], assumedObjects, flags, assumesSnippets),
-    buildDiffSide(inputs[1], assumedObjects, flags, assumesSnippets),
+    buildDiffSide(inputs[0], assumedFor(inputs[0]), flags, assumesSnippets),
+    buildDiffSide(inputs[1], assumedFor(inputs[1]), flags, assumesSnippets),
   ]
+}
+
+/** Returns the supporting objects of both sides. A side that installs a controller borrows no other, nor its ConfigMap. */
+function borrowedObjects(borrower: Input, inputs: readonly Input[]): readonly KubeObject[] {
+  const partsOf = (input: Input): readonly string[] =>
+    installedControllers(input).flatMap(({ workload, args }) => [
+      printObjectRef(workload),
+      `ConfigMap ${args.configMap}`,
+    ])
+  const own = partsOf(borrower)
+  const withheld = new Set(own.length === 0 ? [] : inputs.flatMap(partsOf).filter((name) => !own.includes(name)))
+  // `isAnalysedKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for
+  // example.
+  return inputs
+    .flatMap(({ objects }) => appliedObjects(objects.filter(isAnalysedKind)))
+    .filter((one) => one.kind !== 'Ingress' && gatewayKindOf(one) === undefined && !withheld.has(printObjectRef(one)))
 }
 
 function isClasslessNginxIngress(ingress: Ingress): boolean {
@@ -106,7 +123,8 @@ function buildDiffSide(
     resolveCluster(completed, { ingress, assumesSnippets })
   // `initialController` shows which classes and Gateways are handled with the given options. `controller`, below, serves
   // the Gateways of every class (`assumedClasses`).
-  const initialController = clusterWith(options).controller()
+  const cluster = clusterWith(options)
+  const initialController = cluster.controller()
   const classes = options.ingressClass === undefined ? otherNginxClasses(initialController) : []
   // If the controller accepts no Ingress, the first other class that appears to be ingress-nginx becomes the main one.
   const mainClass = initialController.translation.accepted.length === 0 ? classes[0] : undefined
@@ -116,28 +134,28 @@ function buildDiffSide(
     ...(hasGatewayObjects(input) && { gateway: { ...offlineGatewayOptions, assumedClasses: ['*'] } }),
   }
   const controller = clusterWith(flags).controller()
-  const foreignGateways = findForeignGateways(initialController, controller)
   const model = controller.translation.value
+  const served = cluster.gateways()
+  const gatewayRefs = model.gateway?.resolution.gateways.map(({ ref }) => ref) ?? []
+  const foreignGateways = new Set(gatewayRefs.map(printRef).filter((name) => !served.has(name)))
+  const gatewayModels = new Map(
+    [...served].flatMap(([name, { gateway }]) => {
+      const other = otherControllerOf(served, gateway.ref, controller)
+      // If no controller has `--enable-gateway-api`, the main one stands in.
+      const isEnabled = installedControllers(completed).some(({ servesGateways }) => servesGateways)
+      return other && isEnabled ? [[name, other.translation.value] as const] : []
+    }),
+  )
 
   return {
     ...controller,
     input,
     model,
     foreignGateways,
+    gatewayModels,
     // `configMap: ''` builds the model without any ConfigMap.
     foreignGatewayModel:
       foreignGateways.size === 0 ? model : clusterWith({ ...flags, configMap: '' }).replacement().translation.value,
-    otherControllers: classes.filter((name) => name !== mainClass).map(clusterWith(options).controllerOf),
+    otherControllers: classes.filter((name) => name !== mainClass).map(cluster.controllerOf),
   }
-}
-
-/** Returns the Gateways that the controller handles only if it is set to serve every GatewayClass. */
-function findForeignGateways(
-  asConfigured: InferredController,
-  servingAllClasses: InferredController,
-): ReadonlySet<string> {
-  const gatewaysOf = ({ translation }: InferredController): readonly string[] =>
-    translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
-  const handledGateways = new Set(gatewaysOf(asConfigured))
-  return new Set(gatewaysOf(servingAllClasses).filter((name) => !handledGateways.has(name)))
 }

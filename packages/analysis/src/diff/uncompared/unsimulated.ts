@@ -11,6 +11,7 @@ import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
 import { nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import { type ChangedValues, titledListLines } from './changed-values.ts'
+import { withoutMovedValues } from './moved-values.ts'
 import { compareObjectValues, type ObjectValues } from './object-values.ts'
 import { buildRequestCoverage, type RequestCoverage } from './request-coverage.ts'
 import { gatewayApiValues } from './unsimulated-gateway-values.ts'
@@ -40,9 +41,10 @@ export function unsimulatedChanges(
     ...controllerConfigMapValues(side, usedConfigMaps),
     ...gatewayApiValues(side.input, coverage),
   ]
+  const [before, after] = [valuesOf(sides[0]), valuesOf(sides[1])]
   const { mayAffectAccess, harmless } = compareObjectValues(
-    valuesOf(sides[0]),
-    valuesOf(sides[1]),
+    withoutMovedValues(before, after),
+    withoutMovedValues(after, before),
     sides[0].input.harmlessValues,
   )
   return {

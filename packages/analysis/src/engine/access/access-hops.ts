@@ -27,6 +27,21 @@ export type FieldLocator = (
   protection: Credential['kind'] | 'allow list' | 'deny list',
 ) => Pick<HopProblem, 'object' | 'field'>
 
+/**
+ * For each access control, the annotations that configure it and the ConfigMap keys that apply without them. The first
+ * one that is set is reported.
+ */
+export const accessControlFields = {
+  'basic authentication': { annotationNames: ['auth-secret'], configMapKeys: [] },
+  'external authentication': { annotationNames: ['auth-url'], configMapKeys: ['global-auth-url'] },
+  'client certificate': { annotationNames: ['auth-tls-secret'], configMapKeys: [] },
+  'allow list': {
+    annotationNames: ['allowlist-source-range', 'whitelist-source-range'],
+    configMapKeys: ['whitelist-source-range'],
+  },
+  'deny list': { annotationNames: ['denylist-source-range'], configMapKeys: ['denylist-source-range', 'block-cidrs'] },
+} as const
+
 /** What a simulation assumes, so that a request gets as far as the access checks. */
 interface Assumptions {
   /** Without an endpoint, nginx answers 503 first. */

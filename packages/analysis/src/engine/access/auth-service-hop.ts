@@ -1,6 +1,7 @@
-// Checks the external authentication (`auth-url`) of an Ingress for `explain`: whether the auth Service can answer the
+// Checks the external authentication (`auth-url`) of an Ingress or route for `explain`: whether the auth Service can answer the
 // subrequest, and whether a client can reach the sign-in page.
 
+import type { ObjectRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { describeAuthError, resolveAuthService, runsIngressNginx } from '../../layers/external-auth.ts'
@@ -29,6 +30,7 @@ export function authServiceHop(
   { requirements = [], protections: { authUrl }, satisfiesAny }: RequestAccessControls,
   request: WebRequest,
   fields: { readonly url: FieldLocation; readonly signIn: FieldLocation },
+  gateway?: ObjectRef,
 ): Hop | undefined {
   if (authUrl === undefined || !requirements.some(({ kind }) => kind === 'external authentication')) return undefined
   const error = findAuthServiceError(context, authUrl)
@@ -39,7 +41,7 @@ export function authServiceHop(
     context.notes.add(`for clients that need a session, ${what}`)
   }
   // Simulate the request without credentials, to see whether its sign-in URL is protected by the same `auth-url`.
-  const page = findLoopingSignInUrl(...prepareSimulation(model, { ...request, credentials: [] }, 'assumed'))
+  const page = findLoopingSignInUrl(...prepareSimulation(model, { ...request, credentials: [] }, 'assumed'), gateway)
   if (page === undefined) return undefined
   const what = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
   // A client that already has a session is not sent to the sign-in page, so for it the loop only adds a note.
@@ -48,7 +50,7 @@ export function authServiceHop(
     return failingHop('route', {
       ...fields.signIn,
       what,
-      fix: 'serve that path from an Ingress without auth-url',
+      fix: `serve that path from ${gateway ? 'a rule' : 'an Ingress'} without auth-url`,
       needsLogin: true,
     })
   context.notes.add(`without a session: ${what}`)

@@ -4,12 +4,13 @@
 // A Gateway's *parameters* are the ConfigMap in its `spec.infrastructure.parametersRef`. Only a Gateway that is served
 // by ingress-ts, Kubewire's controller, has an `nginxModel`.
 
-import { keyOf } from '@kubewire/kube-model'
-import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
-import { simulateController } from '@kubewire/nginx-gen/internal'
+import type { ObjectRef } from '@kubewire/kube-model'
+import type { GatewaySnapshot, ResolvedGateway, RouteRule } from '@kubewire/kube-model/gateway'
+import type { Model } from '@kubewire/nginx-gen'
 import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { allowsWholeIpFamily, inferGatewayAccess } from '../../input/access.ts'
-import { prepareSimulation } from '../access/access-hops.ts'
+import { configMapsAt, extensionRefsOf, parametersRefsOf } from '../../input/settings-references.ts'
+import { accessControlFields, type FieldLocator } from '../access/access-hops.ts'
 import { rangesContain } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, type HopProblem, unknownHop } from '../hop.ts'
@@ -71,15 +72,6 @@ export function checkSourceRanges(
   return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
 }
 
-/** Reports whether nginx admits a known address. A rule's own ranges replace those of the ConfigMap. */
-export function admitsAddress({ gateway, nginxModel }: ParentGateway, request: WebRequest): boolean {
-  if (nginxModel === undefined || request.clientIp === undefined) return false
-  const { branches } = simulateController(...prepareSimulation(nginxModel, request, 'assumed'), keyOf(gateway.object))
-  return branches.every(
-    ({ trace, decision }) => trace.isGateway && ['proxied', 'needs-credentials'].includes(decision.kind),
-  )
-}
-
 /** Reports whether a solver's route, which exists only during a challenge, may take a request for this path. */
 export function isAcmeChallenge(path: string): boolean {
   return path.startsWith('/.well-known/acme-challenge/')
@@ -121,27 +113,23 @@ function rangeListHop(
     : unknownHop('route', { ...problem, reason: unsimulated('exemption from source ranges') })
 }
 
-/**
- * If ingress-ts serves the Gateway, returns an `unknown` hop for each authentication setting in the Gateway's
- * parameters, and for `global-auth-url`.
- */
-export function unevaluatedAuthHops(
+/** Finds what configures an access control of a route: its rule, else its Gateway, else the controller's ConfigMap. */
+export function routeFieldLocator(
   { snapshot }: ExplainContext,
-  { gateway, nginxModel }: ParentGateway,
-): readonly Hop[] {
-  if (nginxModel === undefined) return []
-  const unevaluatedHop = (setting: string, origin: Pick<HopProblem, 'object' | 'field'>): Hop =>
-    unknownHop('route', {
-      what: `not evaluated: ${setting}, which decides whether the request passes`,
-      ...origin,
-      reason: missingSetting({ name: 'credentials' }),
-    })
-  return [
-    ...inferGatewayAccess(snapshot, gateway.object).authParameterKeys.map((key) =>
-      unevaluatedHop(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
-    ),
-    ...(nginxModel.settings['global-auth-url']
-      ? [unevaluatedHop('global-auth-url', controllerSettingRef(nginxModel, 'global-auth-url'))]
-      : []),
-  ]
+  model: Model,
+  gateway: ResolvedGateway,
+  origin: { readonly object: ObjectRef; readonly field: string },
+  rule: RouteRule,
+): FieldLocator {
+  return (protection) => {
+    const { annotationNames, configMapKeys } = accessControlFields[protection]
+    const isSetIn = (refs: readonly ObjectRef[]): boolean =>
+      configMapsAt(snapshot, refs).some(({ data = {} }) => annotationNames.some((name) => name in data))
+    const hasAuthFilter = protection === 'external authentication' && rule.filters?.some((one) => one.externalAuth)
+    if (hasAuthFilter || isSetIn(extensionRefsOf(rule, origin.object.namespace))) return origin
+    if (isSetIn(parametersRefsOf(gateway.object)))
+      return { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }
+    const key = configMapKeys.find((one) => String(model.settings[one] ?? '') !== '')
+    return key === undefined ? origin : controllerSettingRef(model, key)
+  }
 }

@@ -325,7 +325,7 @@ describe('the source ranges', () => {
         [settings({ [deny]: office })],
         inside,
         `${fails} ${setting(deny)}`,
-        { says: /^198\.51\.100\.0\/24 may not connect/ },
+        { says: /answers 403 to 198\.51\.100\.7/ },
       ],
       ['admit another', [settings({ [deny]: office })], outside, 'reaches web'],
       [
@@ -372,14 +372,14 @@ describe('the source ranges', () => {
         parameters({ 'auth-url': 'http://auth.test/' }),
         {},
         `${unknown} ${cause}`,
-        { says: /auth-url/, fix: /credentials/ },
+        { says: /credentials decide/, fix: /credentials/ },
       ],
       [
         'and with that of the ConfigMap',
         [settings({ 'global-auth-url': 'http://auth.test/' })],
         {},
         `${unknown} ${setting('global-auth-url')}`,
-        { says: /global-auth-url/ },
+        { says: /credentials decide/ },
       ],
     ])
   })

@@ -18,6 +18,7 @@ import { watchDoubts } from '../../cluster/controller-doubts.ts'
 import { notInInput } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { attachedPolicies, routeOrGatewayManifest } from '../../input/attached-policies.ts'
+import { findMissingGatewayReference } from '../../input/settings-references.ts'
 import { isSpecMandatedReason, placeholderTlsSecretName } from '../../input/spec-gateways.ts'
 import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import { isVendorNetworking } from '../../input/vendor-objects.ts'
@@ -40,12 +41,13 @@ export interface ParentGateway {
 /** Returns a hop if ingress-ts may not watch the route or its parents. */
 export function checkWatched(
   { cluster }: ExplainContext,
-  { gateway, nginxModel }: ParentGateway,
+  { gateway }: ParentGateway,
   listener: ResolvedListener,
   route: ResolvedRoute,
 ): Hop | undefined {
-  if (nginxModel === undefined) return undefined
-  const [doubt] = watchDoubts(cluster.controller().namespaceDoubts, [route.ref, listener.ref, gateway.ref])
+  const controller = cluster.gateways().get(printRef(gateway.ref))?.controller
+  if (controller === undefined) return undefined
+  const [doubt] = watchDoubts(controller.namespaceDoubts, [route.ref, listener.ref, gateway.ref])
   return doubt && unknownHop('route', doubt)
 }
 
@@ -79,6 +81,9 @@ export function checkListener(
       object: ref,
       field: failure.path ?? '',
     }
+    const missing = failure.isMissing ? findMissingGatewayReference(context.snapshot, gateway.object) : undefined
+    if (missing !== undefined && !context.inputHasAll(missing.kind, missing.namespace))
+      return [missingObjectHop(context, 'route', missing, { fix: `create the ${missing.kind}` })]
     if (failure.reason !== 'RefNotPermitted' || context.inputHasAll('ReferenceGrant'))
       return [failingHop('route', { ...problem, fix: 'correct the listener' })]
     // The grant may exist outside the input.

@@ -223,7 +223,7 @@ describe('the listener that takes a connection', () => {
       ],
       { from: '192.0.2.7' },
       'fails at route: ConfigMap edge/ingress-ts-controller data.denylist-source-range',
-      { path: 'route ConfigMap edge/ingress-ts-controller' },
+      { path: 'route Gateway edge HTTPRoute x > route ConfigMap edge/ingress-ts-controller' },
     ],
   ])
 

@@ -5,7 +5,7 @@
 // A port's `trafficKind` is `requests` for HTTP and HTTPS, `streams` for TLS, TCP and UDP, and undefined if nothing
 // listens.
 
-import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
+import { deepEqual, groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
   type Gateway,
   type GatewayResolution,
@@ -14,21 +14,23 @@ import {
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
 import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
-import type { Model } from '@kubewire/nginx-gen'
+import { installedControllers } from '../../cluster/controllers.ts'
+import { controllersOf, resolvedGatewaysOf } from '../../cluster/gateway-controllers.ts'
 import { inferGatewayAccess } from '../../input/access.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { continueUnlessFailed } from '../hop.ts'
-import type { EntryPoint, RouteResult } from '../plan.ts'
+import type { EntryPoint } from '../plan.ts'
 import { externalDnsHostnames } from '../service/service-addresses.ts'
 import { gatewayNameLabels, gatewayOfService } from '../web/controller-pods.ts'
 import { rankGatewayForHost } from '../web/host-rank.ts'
 import { isHttp, type WebRequest } from '../web/web-request.ts'
-import { admitsAddress, checkSourceRanges } from './gateway-access.ts'
+import { checkSourceRanges } from './gateway-access.ts'
 import { noListenerHop, type ParentGateway } from './gateway-checks.ts'
 import { matchListener, routesForHost } from './gateway-listeners.ts'
-import { throughHttpRoutes } from './http-route-hop.ts'
+import { type ListenerResult, throughHttpRoutes } from './http-route-hop.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
 
 // Selects ingress-ts Pods that run under the ingress-nginx chart, with only the image replaced.
@@ -42,21 +44,21 @@ const nginxChartPodSelector = {
 const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each Gateway. */
-export function buildGatewayEntryPoints(
-  context: ExplainContext,
-  nginxModel: Model,
-  request: WebRequest,
-): readonly EntryPoint[] {
+export function buildGatewayEntryPoints(context: ExplainContext, request: WebRequest): readonly EntryPoint[] {
+  const served = context.cluster.gateways()
   // `otherGateways` has the Gateways that ingress-ts does not serve, including those that routes refer to but the input
   // lacks.
-  const ingressTsResolution = nginxModel.gateway?.resolution
-  const otherGateways = resolveOtherGateways(context.snapshot, ingressTsResolution)
+  const otherGateways = resolveOtherGateways(context.snapshot, resolvedGatewaysOf(served))
   const services = groupBy([...context.snapshot.services], (service) => {
     const gateway = gatewayOfService(service)
     return gateway && printRef(gateway)
   })
   const gateways = [
-    ...gatewaysWithRoutes(ingressTsResolution).map((one) => ({ ...one, nginxModel })),
+    ...controllersOf(served).flatMap(({ translation: { value: nginxModel } }) =>
+      gatewaysWithRoutes(nginxModel.gateway?.resolution)
+        .filter(({ gateway }) => served.get(printRef(gateway.ref))?.gateway === gateway)
+        .map((one) => ({ ...one, nginxModel })),
+    ),
     // Only a Gateway that ingress-ts serves has an nginx model. Below, `nginxModel === undefined` tests for that.
     ...gatewaysWithRoutes(otherGateways.resolution).map((one) => ({ ...one, nginxModel: undefined })),
   ]
@@ -96,13 +98,13 @@ function buildEntryPoint(
   const { trafficKind } = listenerMatch
   const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length)
   // Without an address of its own, a Gateway of ingress-ts serves HTTP at the controller's address, as Ingresses do.
-  const usesMainControllerAddress = nginxModel !== undefined && !hasOwnAddress && trafficKind === 'requests'
+  const controller = context.cluster.gateways().get(printRef(gateway.ref))?.controller
+  const nginxController = !hasOwnAddress && trafficKind === 'requests' ? controller : undefined
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
     hasOtherController: nginxModel === undefined && !isMissingFromInput,
     mayBeCloudService: nginxModel === undefined,
-    usesMainControllerAddress,
-    nginxController: usesMainControllerAddress ? context.cluster.controller() : undefined,
+    nginxController,
     hostMatchRank: rankGatewayForHost(parent, listenerMatch, request),
     pods: findGatewayPods(context, parent, { isTraefik }),
     addresses: addressesOf(gatewayObject, parent.routes),
@@ -114,18 +116,14 @@ function buildEntryPoint(
     trafficKind,
     // `currentRequest` differs from `request` after a redirect.
     route: (from, currentRequest) => {
-      // A request with credentials is simulated later, and that simulation applies nginx's source ranges. For such a
-      // request, omit the model here, so that the ranges are not applied twice.
-      const isSimulated =
-        trafficKind === 'requests' &&
-        (currentRequest.credentials !== undefined || admitsAddress(parent, withListenerPort(currentRequest)))
+      const result = throughListener(context, parent, from, withListenerPort(currentRequest))
+      // The simulation of a rule applies nginx's source ranges, so the model is omitted here if one matches.
       const rangeHops = checkSourceRanges(
         context,
-        isSimulated ? { ...parent, nginxModel: undefined } : parent,
+        result.hasRule ? { ...parent, nginxModel: undefined } : parent,
         currentRequest,
         services.length > 0,
       )
-      const result = throughListener(context, parent, from, withListenerPort(currentRequest))
       return { ...result, plan: continueUnlessFailed(rangeHops, () => result.plan) }
     },
   }
@@ -145,12 +143,18 @@ function withTraefikPort({ gateway }: ParentGateway, request: WebRequest): WebRe
  * Pods. Other controllers create Pods that are labelled with the Gateway's name.
  */
 function findGatewayPods(
-  { pods }: ExplainContext,
+  { pods, cluster, input }: ExplainContext,
   { gateway, nginxModel }: ParentGateway,
   { isTraefik }: { readonly isTraefik: boolean },
 ): EntryPoint['pods'] {
   if (nginxModel === undefined && !isTraefik)
     return gatewayNameLabels.flatMap((key) => pods.select(undefined, { matchLabels: { [key]: gateway.ref.name } }))
+  const { optionsFromArgs } = cluster.gateways().get(printRef(gateway.ref))?.controller ?? {}
+  const workloads = installedControllers(input)
+    .filter(({ servesGateways, args }) => servesGateways && deepEqual(args, optionsFromArgs))
+    .map(({ workload }) => printObjectRef(workload))
+  const ownPods = workloads.length > 0 ? pods.all.filter(({ ref }) => workloads.includes(printRef(ref))) : []
+  if (ownPods.length > 0) return ownPods
   const matchLabels = { 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }
   const sharedPods = pods.select(undefined, { matchLabels })
   return sharedPods.length === 0 && nginxModel !== undefined
@@ -182,7 +186,7 @@ function throughListener(
   parent: ParentGateway,
   from: FlowEnd,
   request: WebRequest,
-): RouteResult {
+): ListenerResult {
   const { host, protocol, lacksUrl } = request
   const { trafficKind, listener } = matchListener(parent, request)
   if (trafficKind === 'streams') {

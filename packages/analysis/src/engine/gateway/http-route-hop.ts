@@ -15,24 +15,21 @@ import {
 import { type RequestBranch, simulateController } from '@kubewire/nginx-gen/internal'
 import { notInInput } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { resolveCluster } from '../../cluster/resolve-cluster.ts'
+import { withAssumedRouteBackends } from '../../input/assumed-backends.ts'
 import { routeManifest } from '../../input/gateway-input.ts'
 import { backendRefsWithWeight } from '../../input/served-routes.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import {
-  accessControlHops,
-  addSnatWarning,
-  authHops,
-  findSnippetHop,
-  prepareSimulation,
-} from '../access/access-hops.ts'
-import { externalAuthRequirements, extractAccessControls } from '../access/auth-requirements.ts'
+import { authHops, findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
+import { externalAuthRequirements } from '../access/auth-requirements.ts'
+import { checkAccess, unknownCredentialsHop } from '../access/check-access.ts'
 import { combineTrafficShares } from '../combine-paths.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
+import { continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop, weakenHop } from '../hop.ts'
 import type { RouteResult } from '../plan.ts'
 import { applyPathModifier, buildRouteBackendRequest } from '../web/sent-request.ts'
 import type { WebRequest } from '../web/web-request.ts'
-import { isAcmeChallenge, unevaluatedAuthHops } from './gateway-access.ts'
+import { isAcmeChallenge, routeFieldLocator } from './gateway-access.ts'
 import {
   checkListener,
   checkRouteAttachment,
@@ -45,32 +42,40 @@ import { checkRouteStatus } from './gateway-status.ts'
 import { chooseRule } from './http-route-match.ts'
 import { planRouteBackends, printBackendRefs } from './route-backends.ts'
 
+export interface ListenerResult extends RouteResult {
+  /** True if an HTTP rule matches the request. */
+  readonly hasRule?: boolean
+}
+
 /** Picks the listener and the matching rule, checks access, and continues to the rule's redirect or backends. */
 export function throughHttpRoutes(
   context: ExplainContext,
   parent: ParentGateway,
   from: FlowEnd,
   request: WebRequest,
-): RouteResult {
+): ListenerResult {
   const { gateway, nginxModel } = parent
   const listeners = listenersFor(parent, request)
   const [listener] = listeners
   if (listener === undefined) return { plan: [noListenerHop(context, parent, request, request.scheme.toUpperCase())] }
   const listenerProblems = checkListener(context, parent, listener)
-  if (listenerProblems[0]?.verdict === 'fails') return { plan: listenerProblems }
+  // The simulated controller has no rules on an invalid listener, even if the input merely lacks an object.
+  if (listenerProblems[0]?.verdict === 'fails' || (nginxModel && listener.fault)) return { plan: listenerProblems }
   const chosen = chooseRule(listeners, request, nginxModel, gateway.ref)
   if (chosen === undefined) return { plan: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
   // `rule` has its backends and filters resolved, whereas `declaredRule` is the same rule as written in the manifest.
   const { route, rule, isChoiceUncertain } = chosen
   const unwatchedHop = checkWatched(context, parent, listener, route)
-  if (unwatchedHop !== undefined) return { plan: [unwatchedHop] }
+  if (unwatchedHop !== undefined) return { plan: [unwatchedHop], hasRule: true }
   const field = `spec.rules[${rule.index}]`
   const origin = { object: route.ref, field }
   const declaredRoute = routeManifest(context.snapshot, route.ref)
   const declaredRule = declaredRoute?.spec?.rules?.[rule.index] ?? {}
-  // The hops of the access checks, such as authentication: empty if the client is admitted, and undefined if the checks
-  // cannot be evaluated. In that case, any filter or authentication that may deny the client is reported as unknown.
-  const accessChecks = isChoiceUncertain ? undefined : accessCheckHops(context, parent, request, origin, declaredRule)
+  // `accessChecks` is empty if the client is admitted, and undefined if the checks cannot be evaluated. In that case,
+  // any filter or authentication that may deny the client is reported as unknown.
+  const { hops: accessChecks, rewrittenUrl } = isChoiceUncertain
+    ? {}
+    : checkRuleAccess(context, parent, request, origin, declaredRule)
   const isAccessEvaluated = accessChecks !== undefined
   const unknownHops = unevaluatedRuleHops(declaredRule, origin, { isChoiceUncertain, isAccessEvaluated })
   const checks = [
@@ -81,16 +86,12 @@ export function throughHttpRoutes(
   ]
   // A resolved rule has at least one target (destination), even without backends. The filters are stored on targets.
   const redirect = rule.targets[0]?.filters.redirect
-  if (redirect !== undefined) {
-    const { statusCode = 302 } = redirect
-    const redirectUrl = buildRedirectUrl(redirect, rule, request)
-    return {
-      plan: [
-        passingHop('route', `${printRef(route.ref)} answers ${statusCode} to ${redirectUrl}`, [route.ref]),
-        ...checks,
-      ],
-      redirectUrl,
-    }
+  const redirectUrl = redirect ? buildRedirectUrl(redirect, rule, request) : rewrittenUrl
+  if (redirectUrl !== undefined) {
+    const what = `${printRef(route.ref)} answers ${redirect?.statusCode ?? 302} to ${redirectUrl}`
+    // Source ranges come before a redirect filter, but after a rewrite.
+    const rangeHops = (redirect && accessChecks?.filter(({ ranges }) => ranges !== undefined)) ?? []
+    return { plan: [passingHop('route', what, [route.ref]), ...checks, ...rangeHops], redirectUrl, hasRule: true }
   }
   // Missing backends are not reported if a filter that is not evaluated may answer the request itself.
   const mayNeedNoBackend = backendRefsWithWeight(declaredRule.backendRefs).length === 0 && unknownHops.length > 0
@@ -100,10 +101,10 @@ export function throughHttpRoutes(
     [gateway.ref, route.ref],
   )
   return {
-    plan: continueUnlessFailed(
-      [matchedRuleHop, ...checks, ...(accessChecks ?? unevaluatedAuthHops(context, parent))],
-      () => (mayNeedNoBackend ? [] : planRouteBackends(context, parent, from, route, [rule])),
+    plan: continueUnlessFailed([matchedRuleHop, ...checks, ...(accessChecks ?? [])], () =>
+      mayNeedNoBackend ? [] : planRouteBackends(context, parent, from, route, [rule]),
     ),
+    hasRule: true,
     // Returns the request as the given backend Service receives it.
     backendRequestFor: (service) => buildRouteBackendRequest(rule, declaredRule, service, request),
   }
@@ -157,17 +158,20 @@ function noRuleHop(
   return unknownHop('route', { ...problem, reason, fix: `${problem.fix}; or ${fix}` })
 }
 
-/**
- * Returns the hops at which the rule denies the client, or an empty list if it admits the client. Returns undefined if
- * the client's credentials or the effect of a filter are not known.
- */
-function accessCheckHops(
+interface RuleAccess {
+  /** The hops at which the rule denies the client or might. Absent if the effect of a filter is not known. */
+  readonly hops?: readonly Hop[] | undefined
+  /** The target of the redirect that a `rewrite-target` with a URL causes. */
+  readonly rewrittenUrl?: string | undefined
+}
+
+function checkRuleAccess(
   context: ExplainContext,
   { gateway, nginxModel }: ParentGateway,
   request: WebRequest,
   origin: { readonly object: ObjectRef; readonly field: string },
   declaredRule: RouteRule,
-): readonly Hop[] | undefined {
+): RuleAccess {
   // For a controller other than ingress-ts, only ExternalAuth filters are evaluated. A denial by one of them is final.
   // Without a denial, the result is known only if the rule has no other filter that might deny the client.
   if (nginxModel === undefined) {
@@ -177,37 +181,46 @@ function accessCheckHops(
     const hops = authHops({ requirements }, request, () => origin)
     const hasOnlyAuthFilters = unevaluatedFilters(declaredRule).length === requirements.length
     const isDecided = hops.length > 0 || hasOnlyAuthFilters
-    return request.credentials && isDecided ? hops : undefined
+    return request.credentials && isDecided ? { hops } : {}
   }
-  const simulation = simulateController(...prepareSimulation(nginxModel, request, 'assumed'), keyOf(gateway.object))
+  // nginx answers 500 before any check if a Service is missing, but the input may merely lack it.
+  const completed = withAssumedRouteBackends(context.input)
+  const cluster = completed === context.input ? context.cluster : resolveCluster(completed, context.options)
+  const model = cluster.gateways().get(printRef(gateway.ref))?.controller.translation.value ?? nginxModel
+  const simulation = simulateController(...prepareSimulation(model, request, 'assumed'), keyOf(gateway.object))
+  const { gatewayTrace, branches } = simulation
+  const fieldOf = routeFieldLocator(context, model, gateway, origin, declaredRule)
   // There is one branch for each weighted backend of the rule.
-  const paths = simulation.branches.map((branch) => {
-    const access = extractAccessControls(nginxModel, request, branch, simulation.gatewayTrace)
-    // Warn if source ranges are configured, but nginx may see a node's address instead of the client's.
-    addSnatWarning(context, nginxModel, access, gateway.ref)
-    const hops = accessControlHops(access, branch.decision, request, () => origin)
+  const paths = branches.map((branch) => {
+    const { access, hops } = checkAccess(context, { model, request, branch, gatewayTrace }, fieldOf)
     const snippet = findSnippetHop(branch.trace, origin.object)
     if (snippet !== undefined) return snippet.followsAccess ? [...hops, snippet.hop] : [snippet.hop]
     const responseHop = ownResponseHop(branch, origin.object)
     if (responseHop !== undefined) return [responseHop]
-    // nginx denies the request for a reason other than the client's address or credentials, so the result is not known.
-    return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
+    if (hops.length > 0) return hops
+    const [login] = access.requirements ?? []
+    if (login && !request.credentials) return [unknownCredentialsHop(fieldOf(login.kind))]
+    // `planRouteBackends` reports why a target fails. For any other denial, the cause is not known.
+    return branch.decision.kind === 'denied' && branch.target?.failure === undefined ? undefined : hops
   })
-  if (!paths.every((hops) => hops !== undefined)) return undefined
+  if (!paths.every((hops) => hops !== undefined)) return {}
   // `combineTrafficShares` picks the worst result among the backends, and marks a failure as partial if only some fail.
   const hops = combineTrafficShares(paths, 'backends')
-  const isDenied = verdictOf(hops) === 'fails' && !isAcmeChallenge(request.path)
-  const holdsForAnyCredentials = isDenied || hops.some(({ directive }) => directive !== undefined)
-  return request.credentials || holdsForAnyCredentials ? hops : undefined
+  const [{ decision, trace }] = branches
+  if (decision.kind === 'redirected' && !isAnsweredByDirective(trace)) return { hops, rewrittenUrl: decision.url }
+  if (request.credentials || !isAcmeChallenge(request.path)) return { hops }
+  const exemption = { reason: unsimulated('exemption from source ranges'), fix: 'try the request' }
+  return { hops: hops.map((hop) => (hop.verdict === 'fails' && hop.ranges ? weakenHop(hop, exemption) : hop)) }
+}
+
+function isAnsweredByDirective({ steps }: RequestBranch['trace']): boolean {
+  return steps.some(({ node }) => node?.name === 'return' || (node?.isSnippet && node.name === 'rewrite'))
 }
 
 /** Returns a hop if a directive answers in place of the rule, as with `block-user-agents` or a snippet. */
 function ownResponseHop({ trace, decision }: RequestBranch, object: ObjectRef): Hop | undefined {
   const isDenied = decision.kind === 'denied' && decision.by !== 'address'
-  const isByDirective = trace.steps.some(
-    ({ node }) => node?.name === 'return' || (node?.isSnippet && node.name === 'rewrite'),
-  )
-  if (!isByDirective || !(isDenied || decision.kind === 'redirected')) return undefined
+  if (!isAnsweredByDirective(trace) || !(isDenied || decision.kind === 'redirected')) return undefined
   const what = `the controller itself answers ${decision.originalStatus ?? decision.status}`
   return failingHop('route', { what, object, fix: 'see kubewire ingress explain' })
 }

@@ -4,8 +4,9 @@ import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
 import { missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
 import { backendRefsWithWeight } from '../../input/served-routes.ts'
+import { extensionRefsOf, findMissingReference } from '../../input/settings-references.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import type { ExplainContext } from '../explain-context.ts'
+import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
 import { continueAfter, nextStep, type StepPlan, splitTraffic } from '../plan.ts'
 import type { ParentGateway } from './gateway-checks.ts'
@@ -37,6 +38,7 @@ export function planRouteBackends(
         origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
         reference,
         target: targets[targetIndex] ?? targets[0],
+        settingRefs: extensionRefsOf({ ...object.spec?.rules?.[index], backendRefs: [reference] }, ref.namespace),
       }),
     ),
   )
@@ -59,13 +61,15 @@ interface RouteBackend {
   readonly reference: NonNullable<RouteRule['backendRefs']>[number]
   /** The result of resolving the entry. Its `failure` says why it is invalid, if it is. */
   readonly target: ResolvedRule['targets'][number] | undefined
+  /** The ConfigMaps of the ExtensionRef filters that apply to the entry. */
+  readonly settingRefs: readonly ObjectRef[]
 }
 
 function planBackendRef(
   context: ExplainContext,
   { nginxModel }: ParentGateway,
   from: FlowEnd,
-  { origin, reference, target }: RouteBackend,
+  { origin, reference, target, settingRefs }: RouteBackend,
 ): StepPlan {
   const route = origin.object
   const { kind = 'Service', name, namespace = route.namespace ?? '', port } = reference
@@ -88,6 +92,9 @@ function planBackendRef(
   if (target?.failure === undefined) return plan
   const problem = { ...origin, what: target.failure }
   if (target.lacksGrant) return [missingGrantHop(context, problem, service)]
+  const missing = findMissingReference(context.snapshot, settingRefs)
+  if (nginxModel !== undefined && missing !== undefined && !context.inputHasAll(missing.kind, missing.namespace))
+    return [missingObjectHop(context, 'route', missing, { fix: `create the ${missing.kind}` }), ...plan]
   // The target is known to fail, but the `backend` step gives a more precise cause for a missing Service or port. So
   // run it first, and report the known failure only if its first hop succeeds.
   return [

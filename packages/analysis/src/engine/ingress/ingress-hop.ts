@@ -51,8 +51,6 @@ export function buildIngressEntryPoints(
     return {
       name: className === '' ? 'the Ingress controller' : `the controller of class ${className}`,
       hasOtherController: className !== '' && controller !== mainController,
-      // The class is served on the main controller's own address.
-      usesMainControllerAddress: controller === mainController,
       nginxController: controller,
       mayBeCloudService: !isNginx,
       hostMatchRank,

@@ -5,10 +5,8 @@
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import type { Decision, RequestBranch } from '@kubewire/nginx-gen/internal'
-import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
-import { accessControlHops, addSnatWarning } from '../access/access-hops.ts'
-import { extractAccessControls } from '../access/auth-requirements.ts'
-import { authServiceHop } from '../access/auth-service-hop.ts'
+import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { checkAccess, unknownCredentialsHop } from '../access/check-access.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, failingHop, type Hop, unknownHop } from '../hop.ts'
 import type { WebRequest } from '../web/web-request.ts'
@@ -45,22 +43,11 @@ export function checkNginxAccess(
   }
   // With SSL passthrough, nginx does not see the HTTP request.
   if (decision.kind === 'proxied' && decision.isPassthrough) return []
-  const access = extractAccessControls(model, request, branch)
-  // Add a note if source ranges are configured but nginx may see a node's address instead of the client's.
-  addSnatWarning(context, model, access)
   // The simulator could not evaluate the regex of a location. That location may take the request, so it is not known
   // which access checks apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
   if (isUncertain) return decisionHops(model, ingress, decision)
-  const fieldOf = fieldLocatorFor(model, ingress)
-  // Check the client's address and credentials against the access controls.
-  const hops = accessControlHops(access, decision, request, fieldOf)
-  const authUrlField = fieldOf('external authentication')
-  const signIn = { ...authUrlField, field: authUrlField.field?.replace('auth-url', 'auth-signin') ?? '' }
-  // A hop for a problem with the auth service or sign-in page itself. `url` and `signIn` are the fields to report.
-  const authHop = authServiceHop(context, model, access, request, { url: authUrlField, signIn })
-  // nginx checks the client's address before it sends the auth subrequest, so keep the hops about source `ranges`.
-  if (authHop) return [...hops.filter(({ ranges }) => ranges !== undefined), authHop]
+  const { hops } = checkAccess(context, { model, request, branch }, fieldLocatorFor(model, ingress))
   if (hops.length > 0) return hops
   // A required certificate does not hide the response that nginx gives after the handshake.
   const { outcome } = branch.trace.beforeErrorPage ?? branch.trace
@@ -72,7 +59,7 @@ export function checkNginxAccess(
     isPastCertificate
   )
     return decisionHops(model, ingress, { ...decision, kind: 'denied', by: 'directive' })
-  // If the client's credentials are known, `accessControlHops` has already checked them.
+  // If the client's credentials are known, `checkAccess` has already checked them.
   if (decision.kind === 'needs-credentials' && request.credentials) return []
   return decisionHops(model, ingress, decision)
 }
@@ -92,14 +79,7 @@ function decisionHops(model: Model, ingress: Ingress, decision: Decision): reado
     case 'no-endpoints':
       return []
     case 'needs-credentials':
-      return [
-        unknownHop('route', {
-          ...fieldLocatorFor(model, ingress)(credentialKinds[decision.by]),
-          what: "the client's credentials decide",
-          reason: missingSetting({ name: 'credentials' }),
-          needsLogin: true,
-        }),
-      ]
+      return [unknownCredentialsHop(fieldLocatorFor(model, ingress)(credentialKinds[decision.by]))]
     case 'unknown': {
       // `content` means that the location has a content handler other than a proxy.
       if (decision.by === 'content')

@@ -4,7 +4,7 @@
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import { invalidField } from '../../cluster/doubt-reason.ts'
-import type { FieldLocator } from '../access/access-hops.ts'
+import { accessControlFields, type FieldLocator } from '../access/access-hops.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
 import { controllerSettingRef } from '../web/web-request.ts'
@@ -15,21 +15,6 @@ export const credentialKinds = {
   password: 'basic authentication',
   subrequest: 'external authentication',
   certificate: 'client certificate',
-} as const
-
-/**
- * For each access control, the annotations that configure it and the ConfigMap keys that apply without them. The first
- * one that is set is reported.
- */
-const accessControlFields = {
-  'basic authentication': { annotationNames: ['auth-secret'], configMapKeys: [] },
-  'external authentication': { annotationNames: ['auth-url'], configMapKeys: ['global-auth-url'] },
-  'client certificate': { annotationNames: ['auth-tls-secret'], configMapKeys: [] },
-  'allow list': {
-    annotationNames: ['allowlist-source-range', 'whitelist-source-range'],
-    configMapKeys: ['whitelist-source-range'],
-  },
-  'deny list': { annotationNames: ['denylist-source-range'], configMapKeys: ['denylist-source-range', 'block-cidrs'] },
 } as const
 
 const annotationField = (name: string): string => `metadata.annotations["${nginxAnnotationPrefix}${name}"]`

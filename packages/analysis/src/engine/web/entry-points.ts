@@ -3,6 +3,7 @@
 
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import { isSameInstallation } from '../../cluster/controllers.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
@@ -23,18 +24,22 @@ export function buildEntryPoints(context: ExplainContext, request: WebRequest): 
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
   const hasRoutingObjects = hasIngresses || snapshot.gateways?.size || gatewayRoutesOf(snapshot).length > 0
   if (!hasRoutingObjects) return []
-  const mainController = context.cluster.controller()
-  const { value: model } = mainController.translation
-  const ingressClasses = hasIngresses ? buildIngressEntryPoints(context, mainController, request.host) : []
-  const gateways = buildGatewayEntryPoints(context, model, request)
-  const usesSharedAddress = ({ usesMainControllerAddress }: EntryPoint): boolean => usesMainControllerAddress
-  if (!ingressClasses.some(usesSharedAddress) || !gateways.some(usesSharedAddress))
-    return [...ingressClasses, ...gateways]
-  // An Ingress and a Gateway share the controller's address, so only one of them gets the request.
-  // `simulateGateway` returns undefined if the Gateway does not.
-  return simulateGateway(model, request) === undefined
-    ? [...ingressClasses, ...gateways.filter((one) => !usesSharedAddress(one))]
-    : [...ingressClasses.filter((one) => !usesSharedAddress(one)), ...gateways]
+  const ingressClasses = hasIngresses
+    ? buildIngressEntryPoints(context, context.cluster.controller(), request.host)
+    : []
+  const gateways = buildGatewayEntryPoints(context, request)
+  // If an Ingress and a Gateway share a controller's address, only one of them gets the request.
+  const shadowed = ingressClasses.flatMap((ingressClass) => {
+    const { nginxController } = ingressClass
+    if (nginxController === undefined) return []
+    const sharing = gateways.filter(
+      (one) => one.nginxController && isSameInstallation(one.nginxController, nginxController),
+    )
+    if (sharing.length === 0) return []
+    // `simulateGateway` returns undefined if the Gateway does not get it.
+    return simulateGateway(nginxController.translation.value, request) === undefined ? sharing : [ingressClass]
+  })
+  return [...ingressClasses, ...gateways].filter((one) => !shadowed.includes(one))
 }
 
 /**

@@ -1,7 +1,8 @@
-// Lint rule `auth-service-unreachable`: reports an `auth-url` annotation, or the ConfigMap's `global-auth-url`, whose
+// Lint rule `auth-service-unreachable`: reports an `auth-url`, or the ConfigMap's `global-auth-url`, whose
 // Service cannot be reached. nginx then returns 500 for every request.
 
 import { type ClusterSnapshot, type KubeObject, sortedObjects } from '@kubewire/kube-model'
+import { configMapsAt, extensionRefsOf, parametersRefsOf } from '../../input/settings-references.ts'
 import { describeAuthError, resolveAuthService, runsIngressNginx } from '../../layers/external-auth.ts'
 import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
@@ -54,14 +55,26 @@ spec: {ports: [{port: 4180}]}
 }
 
 /**
- * Returns the authentication URL of each Ingress and of the controller's ConfigMap, or `''` where none is set. Canary
- * Ingresses are skipped, because their requests are authenticated as the main Ingress specifies.
+ * Returns the authentication URL of each Ingress, route filter and Gateway and of the controller's ConfigMap, or `''`
+ * where none is set. Canary Ingresses are skipped, because their requests are authenticated as the main Ingress specifies.
  */
 function authUrlsIn(snapshot: ClusterSnapshot): readonly { object: KubeObject; path: string; url: string }[] {
   // `options.configMap` is the controller's `--configmap` flag, in the form `namespace/name`.
   const [namespace, name = ''] = (nginxModelOf(snapshot).options.configMap ?? '').split('/')
   const configMap = snapshot.configMaps.get(name, namespace)
+  const { gateways = [], routes = [] } = nginxModelOf(snapshot).gateway?.resolution ?? {}
+  const settingRefs = [
+    ...gateways.flatMap(({ object }) => parametersRefsOf(object)),
+    ...routes.flatMap(({ ref, object }) =>
+      (object.spec?.rules ?? []).flatMap((rule) => extensionRefsOf(rule, ref.namespace)),
+    ),
+  ]
   return [
+    ...[...new Set(configMapsAt(snapshot, settingRefs))].map((object) => ({
+      object,
+      path: 'data["auth-url"]',
+      url: object.data?.['auth-url']?.trim() ?? '',
+    })),
     ...sortedObjects(snapshot.ingresses)
       .filter((ingress) => !isCanary(ingress))
       .map((object) => ({ object, path: annotationPath('auth-url'), url: annotationOf(object, 'auth-url') ?? '' })),

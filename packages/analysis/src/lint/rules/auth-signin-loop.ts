@@ -2,16 +2,19 @@
 // clients without a session are redirected in a loop. It simulates a request to each path, and then to its sign-in URL.
 // The simulation assumes that every backend has an endpoint.
 
-import { sortedObjects } from '@kubewire/kube-model'
+import { printRef, sortedObjects } from '@kubewire/kube-model'
+import { anyHostname } from '@kubewire/kube-model/gateway'
+import type { Model } from '@kubewire/nginx-gen'
+import { servedRules } from '../../input/served-routes.ts'
 import { findLoopingSignInUrl } from '../../layers/sign-in-loop.ts'
 import { annotationOf, annotationPath } from '../ingress-annotations.ts'
-import { finding, type LintRule } from '../lint-rule.ts'
+import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { nginxModelOf, withDummyEndpoints } from '../translation-of.ts'
 
 export const authSigninLoop: LintRule = {
   id: 'auth-signin-loop',
   severity: 'warning',
-  summary: 'the sign-in page of an Ingress is behind the same authentication',
+  summary: 'the sign-in page of an Ingress or route is behind the same authentication',
   docs:
     '`auth-url` applies to every path of its Ingress. If one of them serves the `auth-signin` URL, the sign-in page ' +
     'redirects to itself. Serve that path from a second Ingress without `auth-url`.',
@@ -31,7 +34,7 @@ spec:
 `,
   check: (snapshot) => {
     const model = nginxModelOf(snapshot)
-    return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
+    const ofIngresses = sortedObjects(snapshot.ingresses).flatMap((ingress) => {
       const hasAnnotation = annotationOf(ingress, 'auth-signin') !== undefined
       if (!hasAnnotation && !model.settings['global-auth-signin']) return []
       // A rule without a host, or with a wildcard, needs a concrete name for the request.
@@ -46,10 +49,31 @@ spec:
         ),
       )
       return loopingSignInUrls.slice(0, 1).map((page) => {
-        const message = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
         // If the URL comes from the ConfigMap's `global-auth-signin`, the Ingress has no field to point to.
-        return finding(ingress, hasAnnotation ? annotationPath('auth-signin') : '', message)
+        return finding(ingress, hasAnnotation ? annotationPath('auth-signin') : '', loopMessage(page))
       })
     })
+    return [...ofIngresses, ...routeFindings(model)]
   },
+}
+
+const loopMessage = (page: string): string =>
+  `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
+
+/** Returns at most one finding for each route. */
+function routeFindings(model: Model): readonly LintFinding[] {
+  const { ports = [], features = {} } = model.gateway ?? {}
+  const allFeatures = [...Object.values(features), ...ports.flatMap(({ policy }) => (policy ? [policy.features] : []))]
+  if (allFeatures.every((one) => one['external-auth'] === undefined)) return []
+  const findings = new Map<string, LintFinding>()
+  for (const port of ports)
+    for (const { route, hostname, match, ruleIndex } of servedRules({ gateway: { ports: [port] } })) {
+      if (findings.has(printRef(route))) continue
+      const host = hostname === anyHostname ? 'unknown.example.org' : hostname.replace(/^\*/, 'any')
+      const request = { scheme: port.scheme, port: port.port, host, path: match.path || '/' }
+      const page = findLoopingSignInUrl(withDummyEndpoints(model), request, port.gateway)
+      if (page !== undefined)
+        findings.set(printRef(route), { object: route, path: `spec.rules[${ruleIndex}]`, message: loopMessage(page) })
+    }
+  return [...findings.values()]
 }

@@ -21,6 +21,8 @@ export interface InstalledController {
   readonly image: string
   readonly args: Partial<ControllerOptions>
   readonly servesWebhook: boolean
+  /** Whether it has `--enable-gateway-api`. */
+  readonly servesGateways: boolean
 }
 
 interface InferredOptions {
@@ -35,6 +37,7 @@ interface InferredOptions {
  * container's arguments.
  *
  * @param snapshot - where to look for the ConfigMap if no flag names it
+ * @param chosen - the controllers to use instead of those of the class
  */
 export function inferControllerOptions(
   objects: readonly KubeObject[],
@@ -42,9 +45,10 @@ export function inferControllerOptions(
   snapshot: ClusterSnapshot = snapshotOf(
     objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => withDefaultNamespace(one)),
   ),
+  chosen?: (controller: InstalledController) => boolean,
 ): InferredOptions {
   const installed = objects.flatMap(readControllers)
-  const ofClass = chooseControllers(installed, objects, userOptions)
+  const ofClass = chosen ? installed.filter(chosen) : chooseControllers(installed, objects, userOptions)
   const ofOtherClasses = installed.filter((one) => !ofClass.includes(one))
   // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
   // container listens on.
@@ -119,17 +123,25 @@ function preferring<T>(items: readonly T[], isPreferred: (item: T) => boolean): 
   return items.some(isPreferred) ? items.filter(isPreferred) : items
 }
 
-function readControllers(workload: KubeObject): readonly InstalledController[] {
+/** Returns the controllers among the containers of an object. */
+export function readControllers(workload: KubeObject): readonly InstalledController[] {
   return (podTemplateOf(workload)?.spec?.containers ?? []).flatMap(({ command = [], args = [], env, image = '' }) => {
     const argv = [command, args].flat().map(String)
     if (!argv.some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg))) return []
     const variables = knownVariables(env ?? [], workload.metadata?.namespace || 'default')
     const expanded = argv.map((arg) => arg.replaceAll(/\$\((\w+)\)/g, (text, name) => variables.get(name) ?? text))
     const flags = flagsOfArgs(expanded)
-    const shared = flags['shared-gateways']
-    const gateway = shared && { gateway: { ...offlineGatewayOptions, shared } }
+    const { 'gateway-controller-name': controllerName, 'shared-gateways': shared } = flags
+    const serviceType = flags['gateway-service-type']
+    const given = {
+      ...(controllerName && { controllerName }),
+      ...(shared && { shared }),
+      ...(serviceType && { serviceType }),
+    }
+    const gateway = Object.keys(given).length > 0 && { gateway: { ...offlineGatewayOptions, ...given } }
+    const servesGateways = Boolean(flags['enable-gateway-api'])
     const servesWebhook = Boolean(flags['validating-webhook'])
-    return { workload, image, args: { ...toControllerOptions(flags), ...gateway }, servesWebhook }
+    return { workload, image, args: { ...toControllerOptions(flags), ...gateway }, servesWebhook, servesGateways }
   })
 }
 

@@ -1,0 +1,56 @@
+// Lists the ConfigMaps from which Gateways and routes take their settings, and finds the objects that those settings
+// need but the input lacks.
+
+import { type ConfigMap, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
+import type { Gateway, GatewaySnapshot, RouteRule } from '@kubewire/kube-model/gateway'
+import { caReferencesOf } from './referenced-secrets.ts'
+
+/** Returns the ConfigMaps that the ExtensionRef filters of a rule and of its backends name. */
+export function extensionRefsOf({ filters = [], backendRefs = [] }: RouteRule, namespace = ''): readonly ObjectRef[] {
+  return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])].flatMap(({ extensionRef }) =>
+    extensionRef?.kind === 'ConfigMap' ? { kind: 'ConfigMap', namespace, name: extensionRef.name } : [],
+  )
+}
+
+/** Returns the ConfigMap of a Gateway's `parametersRef`, if it has one. */
+export function parametersRefsOf({ metadata, spec }: Gateway): readonly ObjectRef[] {
+  const { kind, name = '' } = spec?.infrastructure?.parametersRef ?? {}
+  return kind === 'ConfigMap' ? [{ kind, namespace: metadata?.namespace ?? '', name }] : []
+}
+
+/** Returns those of the ConfigMaps that are in the input. */
+export function configMapsAt({ configMaps }: GatewaySnapshot, refs: readonly ObjectRef[]): readonly ConfigMap[] {
+  return refs.flatMap(({ name, namespace }) => configMaps.get(name, namespace) ?? [])
+}
+
+/** The keys whose value names an object, with its kind. */
+const referenceKeys = { 'auth-secret': 'Secret', 'auth-proxy-set-headers': 'ConfigMap' }
+
+/** Returns the first of these ConfigMaps and Secrets, or of the objects that their keys name, that the input lacks. */
+export function findMissingReference(snapshot: GatewaySnapshot, refs: readonly ObjectRef[]): ObjectRef | undefined {
+  const named = configMapsAt(snapshot, refs).flatMap(({ metadata, data = {} }) =>
+    Object.entries(referenceKeys).flatMap(([key, kind]) => {
+      const [name, namespace = metadata?.namespace ?? ''] = data[key]?.trim().split('/').reverse() ?? []
+      return name ? { kind, namespace, name } : []
+    }),
+  )
+  return [...refs, ...named].find(
+    ({ kind, name, namespace }) => !(kind === 'Secret' ? snapshot.secrets : snapshot.configMaps).get(name, namespace),
+  )
+}
+
+/** Returns the CAs of a Gateway or BackendTLSPolicy. */
+export function caRefsOf(object: KubeObject): readonly ObjectRef[] {
+  return caReferencesOf(object).map(({ kind = 'ConfigMap', name, namespace = refOf(object).namespace ?? '' }) => ({
+    kind,
+    namespace,
+    name,
+  }))
+}
+
+/** Returns an object that a Gateway's parameters or client validation need, but that the input lacks. */
+export function findMissingGatewayReference(snapshot: GatewaySnapshot, gateway: Gateway): ObjectRef | undefined {
+  const { parametersRef } = snapshot.gatewayClasses?.get(gateway.spec?.gatewayClassName ?? '')?.spec ?? {}
+  const ofClass = parametersRef ? [{ ...parametersRef, kind: 'ConfigMap' }] : []
+  return findMissingReference(snapshot, [...ofClass, ...parametersRefsOf(gateway), ...caRefsOf(gateway)])
+}

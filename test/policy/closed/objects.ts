@@ -1,0 +1,81 @@
+// Builders for the properties about closed URLs. Every application is in the namespace `shop`.
+
+import type { KubeObject } from '@kubewire/kube-model'
+import { object } from '../referee-cluster.ts'
+
+export const configMap = (namespace: string, name: string, data: object): KubeObject =>
+  object('v1 ConfigMap', namespace, name, { data })
+
+export function application(name: string, port = 80): readonly KubeObject[] {
+  const labels = { app: name }
+  const containers = [{ name: 'main', image: 'main', ports: [{ containerPort: 8080 }] }]
+  const template = { metadata: { labels }, spec: { containers } }
+  return [
+    object('apps/v1 Deployment', 'shop', name, { spec: { selector: { matchLabels: labels }, template } }),
+    object('v1 Service', 'shop', name, { spec: { selector: labels, ports: [{ port, targetPort: 8080 }] } }),
+  ]
+}
+
+export const passwords = object('v1 Secret', 'shop', 'staff', { data: { auth: btoa('ann:{PLAIN}ann\n') } })
+
+/** An Ingress for the host `NAME.test` and the Service `NAME`. `keys` are annotations without their prefix. */
+export function ingressWith(name: string, keys: object, className = 'nginx', more: object = {}): KubeObject {
+  const annotations = Object.entries(keys).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value])
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } }]
+  const spec = { ingressClassName: className, rules: [{ host: `${name}.test`, http: { paths } }] }
+  const metadata = { annotations: { ...Object.fromEntries(annotations), ...more } }
+  return object('networking.k8s.io/v1 Ingress', 'shop', name, { spec }, metadata)
+}
+
+/** The same as a route, with a Gateway of its own. */
+export function routeWith(name: string, keys: object, gatewayName = name, annotations = {}): readonly KubeObject[] {
+  const hostname = `${name}.test`
+  const listeners = [{ name: 'http', protocol: 'HTTP', port: 80, hostname }]
+  const hasKeys = Object.keys(keys).length > 0
+  const filters = hasKeys ? [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name } }] : []
+  const rules = [{ filters, backendRefs: [{ name, port: 80 }] }]
+  const gateway = { spec: { gatewayClassName: 'kubewire', listeners } }
+  return [
+    ...(hasKeys ? [configMap('shop', name, keys)] : []),
+    object('gateway.networking.k8s.io/v1 Gateway', 'shop', gatewayName, gateway, { annotations }),
+    object('gateway.networking.k8s.io/v1 HTTPRoute', 'shop', name, {
+      spec: { parentRefs: [{ name: gatewayName }], hostnames: [hostname], rules },
+    }),
+  ]
+}
+
+interface Installation {
+  readonly args: readonly string[]
+  readonly settings: object
+  /** Fields of the Service's spec. Without them, there is no Service. */
+  readonly service?: object
+  readonly annotations?: object
+}
+
+/** A controller in the namespace `name`, as a chart installs it. */
+export function controller(
+  name: string,
+  { args, settings, service, annotations }: Installation,
+): readonly KubeObject[] {
+  const labels = { 'app.kubernetes.io/name': name }
+  const fullName = `${name}-controller`
+  const container = {
+    name: 'controller',
+    image: `registry.example.org/${name}:1.15.1`,
+    args: ['/nginx-ingress-controller', `--configmap=${name}/${fullName}`, ...args],
+    ports: [{ containerPort: 80 }],
+  }
+  const template = { metadata: { labels }, spec: { containers: [container] } }
+  const spec = { type: 'LoadBalancer', selector: labels, ports: [{ name: 'http', port: 80 }], ...service }
+  return [
+    configMap(name, fullName, settings),
+    object('apps/v1 Deployment', name, fullName, { spec: { selector: { matchLabels: labels }, template } }),
+    ...(service ? [object('v1 Service', name, fullName, { spec }, { annotations })] : []),
+  ]
+}
+
+export const ingressClass = (name: string, controllerName = 'k8s.io/ingress-nginx'): KubeObject =>
+  object('networking.k8s.io/v1 IngressClass', undefined, name, { spec: { controller: controllerName } })
+
+/** The arguments of a second controller, which serves the Gateways. */
+export const secondArgs = ['--ingress-class=next', '--controller-class=k8s.io/next', '--enable-gateway-api']
