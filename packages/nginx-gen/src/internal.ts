@@ -67,6 +67,7 @@ export { type PathProtections, readProtections } from './read/protections/path-p
 export { proxyingOf } from './read/translate/route-features.ts'
 export { compareIngresses } from './read/translate/select.ts'
 export { findWeakCertificates } from './read/translate/weak-certificates.ts'
+export { type AddressRules, addressRulesOf } from './simulate/address-rules.ts'
 export { type Decision, decideRequest, isBuiltInBackend } from './simulate/decide.ts'
 export { isTakenByTlsPassthrough } from './simulate/gateway-listener.ts'
 export { effectiveArgument, equivalentServerBlock } from './simulate/host-block.ts'

@@ -1,20 +1,28 @@
 // What the input says about the addresses of Pods, and the nodes on which they run.
 
-import { type Cidr, type ClusterSnapshot, ipOf, keyOf, type Labels, type Node, parseCidr } from '@kubewire/kube-model'
+import {
+  type Cidr,
+  type ClusterSnapshot,
+  type Ip,
+  ipOf,
+  keyOf,
+  type Labels,
+  type Node,
+  parseCidr,
+  parseIp,
+} from '@kubewire/kube-model'
 import { meetsNodeRequirement, usualPodCidrs } from '@kubewire/kube-model/internal'
+import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { valuesAt } from '../input/values-at.ts'
 import type { KnownObjects } from './doubt.ts'
 
 const parseCidrs = (texts: readonly string[]): readonly Cidr[] => texts.flatMap((text) => parseCidr(text) ?? [])
 
+const privateRanges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7']
+
 /** The private address ranges of RFC 1918 and RFC 4193. */
-export const privateNetworks: readonly Cidr[] = parseCidrs([
-  '10.0.0.0/8',
-  '172.16.0.0/12',
-  '192.168.0.0/16',
-  'fc00::/7',
-])
+export const privateNetworks: readonly Cidr[] = parseCidrs(privateRanges)
 
 export interface ClusterNetworks {
   /** The ranges that may contain Pods. Without a Pod CIDR, these are all private ranges. */
@@ -31,6 +39,23 @@ export function resolveNetworks({ input }: KnownObjects): ClusterNetworks {
   const pods = [...declared, ...ofNodes]
   if (pods.length === 0) return { possiblePods: privateNetworks, pods: parseCidrs(usualPodCidrs), hasAllPods: false }
   return { possiblePods: pods, pods, hasAllPods: declared.length > 0 }
+}
+
+/** Returns the IP addresses in the status of the Nodes. */
+export function nodeAddressesOf({ nodes }: ClusterSnapshot): readonly Ip[] {
+  return [...nodes].flatMap(({ status }) =>
+    (status?.addresses ?? []).flatMap(({ address = '' }) => parseIp(address) ?? []),
+  )
+}
+
+/**
+ * Returns the ranges from which a node may masquerade a connection. It takes the address of the outgoing interface,
+ * which for a bridge or an overlay is in the Pod CIDR. Without Nodes, any private range may hold a node.
+ */
+export function possibleNodeRanges({ snapshot, podCidrs = [] }: Input): readonly string[] {
+  const addresses = nodeAddressesOf(snapshot).map(({ text }) => text)
+  const ofPods = [...snapshot.nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? [])
+  return [...(addresses.length > 0 ? addresses : privateRanges), ...ofPods, ...podCidrs]
 }
 
 /** Returns an address for a Pod that the user does not name. */

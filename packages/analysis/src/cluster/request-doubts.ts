@@ -1,6 +1,7 @@
 // Says when one simulated ingress controller does not show what happens to a real request.
 
 import { deepEqual, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import {
   type Decision,
@@ -10,11 +11,13 @@ import {
   simulateController,
   substituteBackendPrefix,
 } from '@kubewire/nginx-gen/internal'
+import { hasAllOfKind } from '../input/completeness.ts'
 import { mayHideObjects } from '../input/input.ts'
+import { caRefsOf, findMissingReference } from '../input/settings-references.ts'
 import { vendorObjectForHost, vendorRoutesIn } from '../input/vendor-objects.ts'
 import { watchDoubts } from './controller-doubts.ts'
 import type { InferredController } from './controllers.ts'
-import { type Doubt, invalidObjectDoubts, type KnownObjects, unknownPodDoubts } from './doubt.ts'
+import { type Doubt, invalidObjectDoubts, type KnownObjects, notInInput, unknownPodDoubts } from './doubt.ts'
 import { missingSetting, type Setting } from './doubt-reason.ts'
 import { otherControllerOf, type ServedGateways } from './gateway-controllers.ts'
 
@@ -40,10 +43,40 @@ export function requestDoubts(
   return [
     ...(serving ? otherSettingsDoubts(controller, serving, request) : []),
     ...ingressDoubts(controller, request, first),
+    ...missingCaDoubts(known, controller, request, first),
     ...watchDoubts(controller.namespaceDoubts, gatewayObjects),
     ...elsewhere.map((doubt) => ({ ...doubt, allowsExpected: hasRule })),
     ...branches.flatMap(({ decision }) => backendDoubts(known, decision)),
   ]
+}
+
+/** Doubts a denial by the controller itself, if a CA that the input lacks may cause it. */
+function missingCaDoubts(
+  { input, isComplete }: KnownObjects,
+  { snapshot, translation: { problems, value: model } }: InferredController,
+  request: SimulatedRequest,
+  decision: Decision,
+): readonly Doubt[] {
+  if (decision.kind !== 'denied') return []
+  const locations = decision.server?.clientAuth?.kind === 'denied' ? decision.server.locations : [decision.location]
+  const owners = new Set(locations.flatMap((one) => (one?.route.ingress ? printRef(one.route.ingress) : [])))
+  const ofIngresses = problems.flatMap(({ object, path, missing }) =>
+    decision.by === 'problem' && owners.has(printRef(object)) && /(?:auth-tls|proxy-ssl)-secret"]$/.test(path)
+      ? (missing ?? [])
+      : [],
+  )
+  const names = coveringHostnames(hostOf(request))
+  const ofGateways = (decision.location?.route.ingress ? [] : (model.gateway?.resolution.gateways ?? []))
+    .filter(({ listeners }) =>
+      listeners.some(
+        ({ fault, hostname, object }) =>
+          fault?.isMissing && names.includes(hostname) && object.protocol.toLowerCase() === request.scheme,
+      ),
+    )
+    .flatMap(({ object }) => findMissingReference(snapshot, caRefsOf(object)) ?? [])
+  return [...ofIngresses, ...ofGateways]
+    .filter(({ kind, namespace }) => !hasAllOfKind(input, isComplete, kind, namespace))
+    .map((ca) => ({ what: `the CA ${printRef(ca)} is not in the files`, object: ca, ...notInInput(input, ca) }))
 }
 
 /** Doubts the response of a route, if the controller that serves its Gateway gives another. */

@@ -127,13 +127,22 @@ export function buildDiagnosis(
   description: string,
   path: readonly EngineHop[],
 ): Diagnosis {
-  const hops = path.map(({ candidateFixes: _fixes, backend: _backend, otherPaths: _paths, doubt, ...fields }): Hop => {
-    const isUndecided = doubt !== undefined && fields.verdict === 'unknown'
-    const hop = isUndecided ? { ...fields, fix: printRemedy(fields.fix, doubt, syntax) } : fields
-    const { cause } = hop
-    const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
-    return cause && position ? { ...hop, cause: { ...cause, position } } : hop
-  })
+  const hops = path.map(
+    ({
+      candidateFixes: _fixes,
+      backend: _backend,
+      otherPaths: _paths,
+      isBypassable: _bypass,
+      doubt,
+      ...fields
+    }): Hop => {
+      const isUndecided = doubt !== undefined && fields.verdict === 'unknown'
+      const hop = isUndecided ? { ...fields, fix: printRemedy(fields.fix, doubt, syntax) } : fields
+      const { cause } = hop
+      const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
+      return cause && position ? { ...hop, cause: { ...cause, position } } : hop
+    },
+  )
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops)
   const { cause, fix } = deciding ?? {}

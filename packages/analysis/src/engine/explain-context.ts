@@ -59,6 +59,8 @@ export interface ExplainContext {
   readonly unverifiedNotes: Map<string, Pick<Hop, 'stage' | 'objects'>>
   /** True if an external client can also reach internal Ingresses and Gateways. */
   readonly isOnPrivateNetwork?: boolean
+  /** True to judge a client by its own address and load balancer, even if it may get around them. */
+  readonly ignoresBypasses?: boolean
   /** The backends that the connection has reached so far. */
   readonly reachedBackends: Arrival[]
   /** Reports whether the input has all such objects, so that a missing one does not exist. */

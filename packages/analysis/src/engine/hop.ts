@@ -125,6 +125,8 @@ export interface EngineHop extends Hop, Pick<HopProblem, 'candidateFixes'> {
   /** Why the verdict is `unknown` or, with `doubtsPath`, why the backend is. */
   readonly doubt?: DoubtReason
   readonly backend?: RoutedBackend
+  /** True if the hop denies the client, but the input shows a way around that. */
+  readonly isBypassable?: boolean
   /** On the last hop of a fork: the branches that are not reported. */
   readonly otherPaths?: readonly (readonly EngineHop[])[]
 }

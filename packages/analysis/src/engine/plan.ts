@@ -112,8 +112,13 @@ export interface EntryPoint {
   /** Its IP addresses and host names, from `status` and `spec`. */
   readonly addresses: readonly string[]
   /** The Gateway, and the Services that its controller created for it. */
-  readonly gateway?: { readonly ref: ObjectRef; readonly services: readonly Service[] }
-  /** Whether its load balancer is internal, and the object that configures this. */
+  readonly gateway?: {
+    readonly ref: ObjectRef
+    readonly services: readonly Service[]
+    /** True if ingress-ts creates a Service for it, which is not in the input. */
+    readonly hasGeneratedService: boolean
+  }
+  /** Whether its load balancer is internal, and the object that configures this. Absent if a Service decides that. */
   readonly loadBalancerScope?: LoadBalancerScope & { readonly object: ObjectRef }
   /**
    * Whether the port serves HTTP requests or TLS, TCP or UDP streams. Undefined if there is no listener on the port.

@@ -30,8 +30,8 @@ export interface CurrentAssertions {
   /** Each asserts that a request needs authentication. */
   readonly requireLogin: object[]
   /**
-   * One message for each URL that reaches no backend, or whose need for authentication could not be determined. URLs
-   * with a `requireLogin` assertion are not listed.
+   * One message for each URL that reaches no backend or whose need for authentication could not be determined, unless
+   * it has a `requireLogin` assertion. One more for each way around a URL's source ranges.
    */
   readonly uncoveredUrlNotes: string[]
 }
@@ -49,7 +49,7 @@ export async function generateCurrentAssertions(input: Input, options: ExplainOp
     if (request === undefined) continue
     const explainFrom = createExplainFrom(input, sampleRequest, options)
     const { clientResults, rangeLists } = await explainFromSampleClients(explainFrom)
-    const admittedClient = clientResults.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
+    const admittedClient = clientResults.find((one) => !isDenied(one) && routedServices(one.diagnosis).length > 0)
     const expectations = clientExpectations(clientResults, admittedClient)
     // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only for the
     // first of these URLs.
@@ -58,7 +58,10 @@ export async function generateCurrentAssertions(input: Input, options: ExplainOp
       boundaryTestedKeys.add(key)
       expectations.push(...(await explainAtRangeBoundaries(explainFrom, rangeLists)).flatMap(boundaryExpectation))
     }
-    for (const { from, credentials, expect } of expectations)
+    const bypasses = expectations.flatMap(({ diagnosis: { bypassed } }) => bypassed ?? [])
+    for (const { cause, fix } of uniqueByJsonKey(bypasses, (one) => one.fix))
+      assertions.uncoveredUrlNotes.push(`${sampleRequest.to} may be open to denied clients: ${cause?.message}; ${fix}`)
+    for (const { from, credentials, expect } of expectations.filter(({ diagnosis }) => !diagnosis.bypassed))
       assertions.connections.push({
         ...requestFields(sampleRequest, request, from),
         credentials: [credentials],
@@ -133,7 +136,9 @@ function clientExpectations(
   // A failure is asserted only if another client is admitted or source ranges cause it. Otherwise the URL may simply
   // be broken.
   const denied = clientResults.filter(
-    (clientResult) => isDenied(clientResult) && (admittedClient || decidingHop(clientResult.diagnosis.hops)?.ranges),
+    (clientResult) =>
+      isDenied(clientResult) &&
+      (admittedClient || (clientResult.diagnosis.bypassed ?? decidingHop(clientResult.diagnosis.hops))?.ranges),
   )
   return [...successes, ...denied.map(expectFailure)]
 }

@@ -44,6 +44,8 @@ export async function explain(source: Source, question: Question, options: Expla
 export interface ConnectionAnswer extends Diagnosis {
   /** Includes Services that are not in the input. Empty if the verdict is `fails`, and undefined if the route is in doubt. */
   readonly routedBackends: readonly RoutedBackend[] | undefined
+  /** The hop that denies the client, if a way around it is what keeps the verdict from being `fails`. */
+  readonly bypassed?: Hop | undefined
 }
 
 /**
@@ -56,7 +58,8 @@ export async function explainVerdict(
 ): Promise<ConnectionAnswer> {
   const { context, hops } = await followInEachEnvironment(source, question, options)
   const diagnosis = finishDiagnosis(context, question, hops)
-  return { ...diagnosis, routedBackends: findRoutedBackends(diagnosis, hops) }
+  const bypassed = diagnosis.verdict === 'unknown' ? doubtfulHops(hops).find((hop) => hop.isBypassable) : undefined
+  return { ...diagnosis, routedBackends: findRoutedBackends(diagnosis, hops), ...(bypassed && { bypassed }) }
 }
 
 function findRoutedBackends(

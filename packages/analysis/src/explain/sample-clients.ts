@@ -2,8 +2,8 @@
 // simulation returns a `Diagnosis`: a verdict, and the steps of the connection (`hops`). A hop that filters by client
 // address lists its source `ranges`.
 
-import { boundaryAddresses, sampleAddressesForCidrs } from '../diff/samples/clients.ts'
-import { sampleInternetAddress, samplePrivateAddresses } from '../engine/clients/client.ts'
+import { sampleAddressesForCidrs } from '../diff/samples/clients.ts'
+import { boundaryAddresses, sampleInternetAddress, samplePrivateAddresses } from '../engine/clients/client.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
 import type { Question } from '../engine/read-question.ts'
 import type { Input } from '../input/input.ts'
@@ -29,8 +29,9 @@ type ExplainFrom = (
 /** The source ranges that apply to a request, with one list for each hop that filters by address. */
 type RangeLists = readonly (readonly string[])[]
 
+/** Reports whether the client is denied, even if it may get around that. */
 export function isDenied({ diagnosis }: ClientResult): boolean {
-  return diagnosis.verdict === 'fails'
+  return diagnosis.verdict === 'fails' || diagnosis.bypassed !== undefined
 }
 
 export function createExplainFrom(input: Input, sampleRequest: Question, options: ExplainOptions): ExplainFrom {
@@ -53,8 +54,7 @@ export async function explainFromSampleClients(
   explainFrom: ExplainFrom,
 ): Promise<{ readonly clientResults: readonly ClientResult[]; readonly rangeLists: RangeLists }> {
   const outside = await explainFrom([anyExternalClient])
-  const initialResults =
-    outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(samplePrivateAddresses))] : outside
+  const initialResults = outside.some(isDenied) ? [...outside, ...(await explainFrom(samplePrivateAddresses))] : outside
   const rangeLists = initialResults.flatMap(({ diagnosis }) =>
     diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])),
   )

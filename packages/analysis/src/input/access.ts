@@ -28,6 +28,14 @@ export function hasInternalLoadBalancer({ metadata, spec }: Service): boolean {
   return isInternalName(spec?.loadBalancerClass) || hasInternalAnnotation(metadata?.annotations)
 }
 
+/** Reports whether kube-proxy masquerades a Service's external clients. AWS load balancers with IP targets bypass it. */
+export function replacesClientAddress({ metadata, spec }: Service): boolean {
+  const annotation = (name: string): string | undefined =>
+    metadata?.annotations?.[`service.beta.kubernetes.io/aws-load-balancer-${name}`]
+  const hasIpTargets = annotation('nlb-target-type') === 'ip' || annotation('type') === 'nlb-ip'
+  return spec?.externalTrafficPolicy !== 'Local' && !hasIpTargets
+}
+
 /** Whether a load balancer is on a private network. */
 export interface LoadBalancerScope {
   readonly isInternal: boolean

@@ -34,7 +34,10 @@ type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'ques
 export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions, maxUrls = 300): AccessComparison {
   // A Secret that both sides lack would end a path at its login, and hide the doubts behind that.
   const secrets = buildAssumedSecrets(inputs)
-  const contextOf = (input: Input): ExplainContext => createExplainContext(withSecrets(input, secrets), options)
+  const contextOf = (input: Input): ExplainContext => ({
+    ...createExplainContext(withSecrets(input, secrets), options),
+    ignoresBypasses: true,
+  })
   const [before, after] = [contextOf(inputs[0]), contextOf(inputs[1])]
   const { checks, omittedUrlCount } = chooseConnectionChecks(inputs, maxUrls)
   const entriesOf = (check: ConnectionCheck): readonly AccessEntry[] => {

@@ -34,17 +34,6 @@ export function sampleAddressesForCidrs(allLists: readonly (readonly string[])[]
   )
 }
 
-/** Returns the first and last address of each range, and the addresses just outside it. */
-export function boundaryAddresses(ranges: readonly string[]): readonly string[] {
-  const addresses = parseRanges(ranges).flatMap(({ family, first, last }) =>
-    [first - 1n, first, last, last + 1n]
-      // Drops the values before the first and after the last address of the IP family.
-      .filter((value) => value === BigInt.asUintN(family === 4 ? 32 : 128, value))
-      .map((value) => ipOf(family, value).text),
-  )
-  return [...new Set(addresses)]
-}
-
 /**
  * Returns the combinations of credentials for sample clients to send, starting with none and ordered by size. Of
  * several credentials that satisfy exactly the same requirements, only the first is used.

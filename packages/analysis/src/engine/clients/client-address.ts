@@ -5,6 +5,7 @@
 import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
+import { replacesClientAddress } from '../../input/access.ts'
 import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { isExposedService } from '../../input/service-entry-points.ts'
@@ -51,11 +52,7 @@ export function servicesExposingNginx(
  */
 export function servicesWithSnat(services: readonly Service[], { settings }: Model): readonly Service[] {
   if (settings['use-proxy-protocol'] || settings['use-forwarded-headers'] || settings['enable-real-ip']) return []
-  return services.filter(
-    ({ spec, metadata }) =>
-      spec?.externalTrafficPolicy !== 'Local' &&
-      metadata?.annotations?.['service.beta.kubernetes.io/aws-load-balancer-nlb-target-type'] !== 'ip',
-  )
+  return services.filter(replacesClientAddress)
 }
 
 /**

@@ -1,6 +1,6 @@
 // Models an external client (network, address and credentials) and the authentication that a route requires of it.
 
-import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
+import { type Cidr, contains, ipOf, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
 import { isPrivateIp } from './peers.ts'
@@ -52,6 +52,17 @@ function withPrefixLength(range: string): string {
 export function rangesContain(ranges: readonly string[], address: string): boolean {
   const ip = parseIp(address)
   return ip !== undefined && parseRanges(ranges).some((range) => contains(range, ip))
+}
+
+/** Returns the first and last address of each range, and the addresses just outside it. */
+export function boundaryAddresses(ranges: readonly string[]): readonly string[] {
+  const addresses = parseRanges(ranges).flatMap(({ family, first, last }) =>
+    [first - 1n, first, last, last + 1n]
+      // Drops the values before the first and after the last address of the IP family.
+      .filter((value) => value === BigInt.asUintN(family === 4 ? 32 : 128, value))
+      .map((value) => ipOf(family, value).text),
+  )
+  return [...new Set(addresses)]
 }
 
 /**

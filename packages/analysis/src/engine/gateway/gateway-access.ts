@@ -4,13 +4,16 @@
 // A Gateway's *parameters* are the ConfigMap in its `spec.infrastructure.parametersRef`. Only a Gateway that is served
 // by ingress-ts, Kubewire's controller, has an `nginxModel`.
 
-import type { ObjectRef } from '@kubewire/kube-model'
+import { type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import type { GatewaySnapshot, ResolvedGateway, RouteRule } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
+import type { GatewayPort } from '@kubewire/nginx-gen/gateway'
+import { addressRulesOf } from '@kubewire/nginx-gen/internal'
 import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { allowsWholeIpFamily, inferGatewayAccess } from '../../input/access.ts'
 import { configMapsAt, extensionRefsOf, parametersRefsOf } from '../../input/settings-references.ts'
 import { accessControlFields, type FieldLocator } from '../access/access-hops.ts'
+import { doubtIfBypassable, trustSettingOf } from '../access/bypass.ts'
 import { rangesContain } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, type HopProblem, unknownHop } from '../hop.ts'
@@ -21,15 +24,17 @@ import type { ParentGateway } from './gateway-checks.ts'
  * Returns a hop for each list of source ranges that denies the client, or might deny it. The lists come from the
  * Gateway's load balancer, the Gateway's parameters and the ConfigMap of ingress-ts.
  *
- * @param hasService - True if the Gateway has a Service. The Service step of `explain` has then already checked the
+ * @param hasService - True if a Service of the input leads to the Gateway. The Service step of `explain` has then already checked the
  * load balancer's ranges.
  */
 export function checkSourceRanges(
-  { snapshot }: ExplainContext,
+  context: ExplainContext,
   { gateway, nginxModel }: ParentGateway,
-  { clientIp, path }: WebRequest,
+  request: WebRequest,
   hasService: boolean,
 ): readonly Hop[] {
+  const { snapshot } = context
+  const { clientIp, path } = request
   const gatewayObject = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const [namespace = '', name = ''] = (nginxModel?.options.configMap ?? '').split('/')
   const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
@@ -49,14 +54,14 @@ export function checkSourceRanges(
     return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}`, ranges }
   }
   const balancerRanges = access && !hasService ? access.loadBalancerRanges : []
+  const balancerList = {
+    object: gateway.ref,
+    field: 'spec.infrastructure',
+    ranges: balancerRanges,
+    isDenylist: false,
+    isDenialCertain: true,
+  }
   const lists: readonly RangeList[] = [
-    {
-      object: gateway.ref,
-      field: 'spec.infrastructure',
-      ranges: balancerRanges,
-      isDenylist: false,
-      isDenialCertain: true,
-    },
     {
       ...nginxList('whitelist-source-range', simulatedAccess?.nginxAllowlist),
       isDenylist: false,
@@ -69,7 +74,24 @@ export function checkSourceRanges(
     },
     { ...nginxList('block-cidrs'), isDenylist: true, isDenialCertain: !mayBeExempt },
   ]
-  return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
+  const hopsFor = (ip: WebRequest['clientIp']): readonly Hop[] => lists.flatMap((list) => rangeListHop(list, ip) ?? [])
+  const withBypass = (hop: Hop): Hop => {
+    if (nginxModel === undefined || hop.verdict !== 'fails') return hop
+    const { ports = [], streams = [] } = nginxModel.gateway ?? {}
+    const isUsed = (one: Pick<GatewayPort, 'gateway' | 'port'>): boolean =>
+      one.port === request.port && printRef(one.gateway) === printRef(gateway.ref)
+    const httpPort = ports.find(isUsed)
+    const rules = addressRulesOf(nginxModel, httpPort ?? streams.find(isUsed))
+    return doubtIfBypassable(context, hop, request, {
+      model: nginxModel,
+      rules: httpPort ? rules : { ...rules, header: undefined },
+      lists: lists.map(({ ranges }) => ranges),
+      trustSetting: httpPort && trustSettingOf(httpPort),
+      admits: (address, proxy) =>
+        [address, ...(proxy && httpPort?.checksPeer ? [proxy] : [])].every((one) => hopsFor(parseIp(one)).length === 0),
+    })
+  }
+  return [rangeListHop(balancerList, clientIp) ?? [], hopsFor(clientIp).map(withBypass)].flat()
 }
 
 /** Reports whether a solver's route, which exists only during a challenge, may take a request for this path. */

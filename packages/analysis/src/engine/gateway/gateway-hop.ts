@@ -16,18 +16,20 @@ import {
 import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
 import { installedControllers } from '../../cluster/controllers.ts'
 import { controllersOf, resolvedGatewaysOf } from '../../cluster/gateway-controllers.ts'
-import { inferGatewayAccess } from '../../input/access.ts'
+import { hasInternalLoadBalancer, inferGatewayAccess, replacesClientAddress } from '../../input/access.ts'
 import { printObjectRef } from '../../input/environments.ts'
+import { isExposedService } from '../../input/service-entry-points.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { continueUnlessFailed } from '../hop.ts'
 import type { EntryPoint } from '../plan.ts'
-import { externalDnsHostnames } from '../service/service-addresses.ts'
-import { gatewayNameLabels, gatewayOfService } from '../web/controller-pods.ts'
+import { externalDnsHostnames, mayBePublic, requestedAddresses } from '../service/service-addresses.ts'
+import { findControllerServices, gatewayNameLabels, gatewayOfService } from '../web/controller-pods.ts'
 import { rankGatewayForHost } from '../web/host-rank.ts'
 import { isHttp, type WebRequest } from '../web/web-request.ts'
 import { checkSourceRanges } from './gateway-access.ts'
+import { inferGatewayAddress } from './gateway-address.ts'
 import { noListenerHop, type ParentGateway } from './gateway-checks.ts'
 import { matchListener, routesForHost } from './gateway-listeners.ts'
 import { type ListenerResult, throughHttpRoutes } from './http-route-hop.ts'
@@ -40,8 +42,6 @@ const nginxChartPodSelector = {
     { key: 'app.kubernetes.io/component', operator: 'NotIn', values: ['admission-webhook', 'default-backend'] },
   ],
 }
-// The annotations with which Cilium, MetalLB and kube-vip are asked for specific load balancer addresses.
-const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each Gateway. */
 export function buildGatewayEntryPoints(context: ExplainContext, request: WebRequest): readonly EntryPoint[] {
@@ -96,7 +96,22 @@ function buildEntryPoint(
   const withListenerPort = (sent: WebRequest): WebRequest => (isTraefik ? withTraefikPort(parent, sent) : sent)
   const listenerMatch = matchListener(parent, withListenerPort(request))
   const { trafficKind } = listenerMatch
-  const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length)
+  const address = nginxModel && services.length === 0 ? inferGatewayAddress(nginxModel, gateway) : undefined
+  const generatedService = address?.kind === 'own' && address.isCertain ? address.service : undefined
+  const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length || generatedService)
+  const pods = findGatewayPods(context, parent, { isTraefik })
+  const sharedServices =
+    address?.kind === 'shared' ? findControllerServices(context, pods).filter(isExposedService) : []
+  const frontServices = [...services, ...sharedServices]
+  const isPublic = generatedService && !hasInternalLoadBalancer(generatedService) && mayBePublic(generatedService)
+  // The Service that the controller would create decides, and not that of the controller.
+  const arriving = (sent: WebRequest): WebRequest =>
+    address?.kind === 'own'
+      ? {
+          ...sent,
+          snatCause: replacesClientAddress(address.service) ? { object: gateway.ref, ...policyParameter } : undefined,
+        }
+      : sent
   // Without an address of its own, a Gateway of ingress-ts serves HTTP at the controller's address, as Ingresses do.
   const controller = context.cluster.gateways().get(printRef(gateway.ref))?.controller
   const nginxController = !hasOwnAddress && trafficKind === 'requests' ? controller : undefined
@@ -106,27 +121,36 @@ function buildEntryPoint(
     mayBeCloudService: nginxModel === undefined,
     nginxController,
     hostMatchRank: rankGatewayForHost(parent, listenerMatch, request),
-    pods: findGatewayPods(context, parent, { isTraefik }),
+    pods,
     addresses: addressesOf(gatewayObject, parent.routes),
-    gateway: { ref: gateway.ref, services },
-    loadBalancerScope: {
-      ...inferGatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }),
-      object: gateway.ref,
-    },
+    gateway: { ref: gateway.ref, services, hasGeneratedService: generatedService !== undefined },
+    ...(!isPublic &&
+      !frontServices.some(mayBePublic) && {
+        loadBalancerScope: {
+          ...inferGatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }),
+          object: gateway.ref,
+        },
+      }),
     trafficKind,
-    // `currentRequest` differs from `request` after a redirect.
-    route: (from, currentRequest) => {
+    // `sent` differs from `request` after a redirect.
+    route: (from, sent) => {
+      const currentRequest = arriving(sent)
       const result = throughListener(context, parent, from, withListenerPort(currentRequest))
       // The simulation of a rule applies nginx's source ranges, so the model is omitted here if one matches.
       const rangeHops = checkSourceRanges(
         context,
         result.hasRule ? { ...parent, nginxModel: undefined } : parent,
         currentRequest,
-        services.length > 0,
+        frontServices.length > 0,
       )
       return { ...result, plan: continueUnlessFailed(rangeHops, () => result.plan) }
     },
   }
+}
+
+const policyParameter = {
+  field: 'spec.infrastructure.parametersRef',
+  fix: "set external-traffic-policy: Local in the Gateway's parameters",
 }
 
 // Traefik's listeners use the ports of its Pods, 8000 and 8443. Its chart's Service maps 80 and 443 to them.
@@ -174,9 +198,7 @@ function addressesOf(gateway: Gateway | undefined, routes: readonly ResolvedRout
   return [
     ...[...(status?.addresses ?? []), ...(gateway?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
     ...annotated.flatMap((part) => externalDnsHostnames(part?.annotations)),
-    ...Object.entries(infrastructure?.annotations ?? {})
-      .filter(([key]) => addressAnnotation.test(key))
-      .flatMap(([, value]) => String(value).split(/[\s,]+/)),
+    ...requestedAddresses(infrastructure?.annotations),
   ]
 }
 

@@ -14,7 +14,8 @@ import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isVersionInRange } from '../../versions/running-version.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import type { EntryPoint, RouteResult } from '../plan.ts'
-import { findControllerPods } from '../web/controller-pods.ts'
+import { mayBePublic } from '../service/service-addresses.ts'
+import { findControllerPods, findControllerServices } from '../web/controller-pods.ts'
 import { anyHostRank, exactHostRank, wildcardRank } from '../web/host-rank.ts'
 import type { WebRequest } from '../web/web-request.ts'
 import { routeByNginx } from './ingress-by-nginx.ts'
@@ -47,6 +48,8 @@ export function buildIngressEntryPoints(
     const closestIngress = closest[0] ?? {}
     // The class counts as internal only if all its best-matching Ingresses are.
     const mostPublic = closest.find((one) => !inferIngressScope(one).isInternal) ?? closestIngress
+    // The Pods of another product may belong to any of its classes, so their Services show nothing.
+    const hasOwnScope = isNginx && findControllerServices(context, pods).some(mayBePublic)
     const ingressClass = { className, ingresses, closestIngress, controller, mainController, pods }
     return {
       name: className === '' ? 'the Ingress controller' : `the controller of class ${className}`,
@@ -55,7 +58,9 @@ export function buildIngressEntryPoints(
       mayBeCloudService: !isNginx,
       hostMatchRank,
       pods,
-      loadBalancerScope: { ...inferIngressScope(mostPublic), object: refOf(mostPublic, 'Ingress') },
+      ...(!hasOwnScope && {
+        loadBalancerScope: { ...inferIngressScope(mostPublic), object: refOf(mostPublic, 'Ingress') },
+      }),
       trafficKind: 'requests',
       addresses: ingresses.flatMap(({ status }) =>
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),

@@ -26,7 +26,7 @@ import { gatewayOfService } from './controller-pods.ts'
 import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './entry-points.ts'
 import { anyHostRank, unmatchedRank } from './host-rank.ts'
 import { unservedHostHop } from './unserved-host.ts'
-import { isHttp, type WebRequest } from './web-request.ts'
+import { arrivingThrough, isHttp, type WebRequest } from './web-request.ts'
 
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
 export function buildWebRequest(from: FlowEnd, target: ConnectionTarget): WebRequest {
@@ -54,7 +54,8 @@ export function planServiceCall(context: ExplainContext, target: ConnectionTarge
   // Through a cluster IP, the controller sees the Pod's own address. An address that was invented for a Pod whose
   // manifest has none is not used.
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
-  const request = { ...buildWebRequest(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
+  const sent = { ...buildWebRequest(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
+  const request = via === 'loadBalancer' || via === 'nodePort' ? arrivingThrough(service, sent) : sent
   // A `svc/NAME` destination has no host name, unless a Host header gives one.
   const hasHost = !target.isServiceReference || target.hostHeader !== undefined
   // A Service that was created for a Gateway is known to lead there. For any other, only its endpoints can show whether

@@ -5,6 +5,8 @@
 import { printRef, type Service } from '@kubewire/kube-model'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { webPortDoubt } from '../../cluster/port-doubts.ts'
+import { hasInternalLoadBalancer, replacesClientAddress } from '../../input/access.ts'
+import { isExposedService } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isInternetClient, peerOf } from '../clients/peers.ts'
 import { combineChoices } from '../combine-paths.ts'
@@ -24,7 +26,8 @@ import { findPortByNumber } from '../service/service-addresses.ts'
 import { findControllerServices } from './controller-pods.ts'
 import { nextRouteStep } from './entry-points.ts'
 import { noteServerNameMismatch } from './handshake.ts'
-import { findFrontingServices, type WebRequest } from './web-request.ts'
+import { listSideEntries, unlessSideEntryAdmits } from './side-entries.ts'
+import { arrivingThrough, findFrontingServices, type WebRequest } from './web-request.ts'
 
 /**
  * Follows a client that connects to a host name, not to a specific Service or Pod, as far as the controller. The path
@@ -55,14 +58,33 @@ export function runEntryPointStep(
   const flow = { from, port: request.port, protocol: request.protocol }
   const services = entryPointServices(context, entryPoint, request)
   const readyPods = pods.filter(({ isReady }) => isReady)
-  const through = (service: Service, via: ServiceCall['via']): StepPlan => [
-    nextStep('service', { ...flow, service, via, endpointRole: { kind: 'entryPoint', entryPoint, request } }),
-  ]
+  const through = (service: Service, address: Pick<ServiceCall, 'via' | 'ip'>): StepPlan => {
+    const sent = isExposedService(service) ? arrivingThrough(service, request) : request
+    const endpointRole = { kind: 'entryPoint', entryPoint, request: sent } as const
+    return [nextStep('service', { ...flow, service, ...address, endpointRole })]
+  }
+  // An internal load balancer that lacks the port opens nothing to the internet either.
+  const exposedServices =
+    services.length > 0 || entryPoint.gateway?.hasGeneratedService
+      ? []
+      : findControllerServices(context, pods).filter(isExposedService)
+  if (isOnInternet && exposedServices[0] && exposedServices.every(hasInternalLoadBalancer))
+    return through(exposedServices[0], { via: 'loadBalancer' })
   const loadBalancers = services.filter(({ spec }) => spec?.type === 'LoadBalancer')
-  if (loadBalancers.length > 0)
-    return [{ branches: loadBalancers.map((service) => through(service, 'loadBalancer')), join: combineChoices }]
+  if (loadBalancers.length > 0) {
+    const branches = loadBalancers.map((service) => through(service, { via: 'loadBalancer' }))
+    const plan = [{ branches, join: combineChoices }]
+    const isInternal = isOnInternet && loadBalancers.every(hasInternalLoadBalancer)
+    const sideEntries = listSideEntries(context, services, request).map((entry) => ({
+      ...entry,
+      plan: through(entry.service, entry.address),
+    }))
+    return unlessSideEntryAdmits(plan, sideEntries, isInternal)
+  }
+  const exposed = services.find((service) => isExposedService(service) && replacesClientAddress(service))
+  const arriving = exposed ? arrivingThrough(exposed, request) : request
   // Without a ready controller Pod, the Service step finds the endpoints, or explains why there are none.
-  if (services[0] !== undefined && readyPods.length === 0) return through(services[0], 'endpoints')
+  if (services[0] !== undefined && readyPods.length === 0) return through(services[0], { via: 'endpoints' })
   // No Service is followed here, so the destination that the client's egress policy sees is not known. It is either an
   // external address, or the controller's Pod if kube-proxy translates that address on the node.
   const destinations: readonly FlowEnd[] = [
@@ -81,7 +103,7 @@ export function runEntryPointStep(
       },
     ),
     splitTraffic(
-      controllers.map((pod) => [nextRouteStep(entryPoint, pod, request)]),
+      controllers.map((pod) => [nextRouteStep(entryPoint, pod, arriving)]),
       'controller Pods',
     ),
   ]
@@ -94,8 +116,8 @@ function entryPointServices(
   { port, protocol }: WebRequest,
 ): readonly Service[] {
   if (gateway?.services.length) return gateway.services.filter((service) => findPortByNumber(service, port, protocol))
-  const hasListener = trafficKind !== undefined
-  return hasListener ? findFrontingServices(context, pods, port, protocol) : []
+  const usesControllerService = trafficKind !== undefined && !gateway?.hasGeneratedService
+  return usesControllerService ? findFrontingServices(context, pods, port, protocol) : []
 }
 
 const maxRedirects = 10

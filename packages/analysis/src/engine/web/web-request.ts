@@ -1,9 +1,9 @@
 // Types and helpers with which `kubewire explain` simulates a request through an ingress controller or Gateway: the
 // request, the Service in front of the controller, and references to a backend or a ConfigMap setting.
 
-import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
+import { type Ip, keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
-import { hasInternalLoadBalancer } from '../../input/access.ts'
+import { hasInternalLoadBalancer, replacesClientAddress } from '../../input/access.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import type { Credential } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
@@ -28,8 +28,24 @@ export interface WebRequest extends SimulatedRequest {
   readonly path: string
   /** The client address that the controller sees, or undefined if it is not known. */
   readonly clientIp: Ip | undefined
+  /** Set if a node may replace `clientIp` by its own address on the way to the controller. */
+  readonly snatCause?: FixableSetting | undefined
   /** The client's credentials. Absent if they are not known. */
   readonly credentials?: readonly Credential[]
+}
+
+/** A setting, and how to change it. */
+export interface FixableSetting {
+  readonly object: ObjectRef
+  readonly field: string
+  readonly fix: string
+}
+
+/** Returns the request as it arrives through the load balancer, node port or external IP of a Service. */
+export function arrivingThrough(service: Service, request: WebRequest): WebRequest {
+  if (!replacesClientAddress(service)) return request
+  const fix = `set externalTrafficPolicy: Local on Service ${keyOf(service)}`
+  return { ...request, snatCause: { object: refOf(service, 'Service'), field: 'spec.externalTrafficPolicy', fix } }
 }
 
 /**

@@ -1,0 +1,103 @@
+// Finds a way around source ranges that the input shows. nginx may see a node's address instead of the client's, or take
+// the address from a header that the client can send. A denial with such a *bypass* is undecided.
+
+import { groupBy, ipOf, parseIp, printRef } from '@kubewire/kube-model'
+import type { Model } from '@kubewire/nginx-gen'
+import type { GatewayPort } from '@kubewire/nginx-gen/gateway'
+import type { AddressRules } from '@kubewire/nginx-gen/internal'
+import type { Doubt } from '../../cluster/doubt.ts'
+import { invalidField } from '../../cluster/doubt-reason.ts'
+import { nodeAddressesOf, possibleNodeRanges } from '../../cluster/networks.ts'
+import { boundaryAddresses, parseRanges, rangesContain, sampleInternetAddress } from '../clients/client.ts'
+import type { ExplainContext } from '../explain-context.ts'
+import { type EngineHop, type Hop, unknownHop } from '../hop.ts'
+import { controllerSettingRef, type FixableSetting, type WebRequest } from '../web/web-request.ts'
+
+/** The source ranges that deny a request. */
+export interface AddressCheck {
+  readonly model: Model
+  readonly rules: AddressRules
+  /** The allow and deny lists, besides `rules.ranges`. */
+  readonly lists: readonly (readonly string[])[]
+  /** The Gateway parameter that names the trusted proxies, if the controller's ConfigMap does not. */
+  readonly trustSetting?: FixableSetting | undefined
+  /** Reports whether a request from `address` gets past the denial. `proxy` is the peer, if it reports that address. */
+  admits(address: string, proxy?: string): boolean
+}
+
+/** Returns the failing hop, or an `unknown` one if the client may get around it. */
+export function doubtIfBypassable(
+  context: ExplainContext,
+  hop: Hop,
+  request: WebRequest,
+  check: AddressCheck,
+): EngineHop {
+  const bypass = context.ignoresBypasses ? undefined : findBypass(context, request, check)
+  if (bypass === undefined) return hop
+  const { ranges = check.lists.flat(), needsLogin = false } = hop
+  const what = `${hop.what}, but ${bypass.what}`
+  return { ...unknownHop('route', { ...bypass, what, message: bypass.what, ranges, needsLogin }), isBypassable: true }
+}
+
+/** Returns the parameter with which a Gateway names its own trusted proxies, if it does. */
+export function trustSettingOf({
+  gateway,
+  parameters,
+}: Pick<GatewayPort, 'gateway' | 'parameters'>): FixableSetting | undefined {
+  const fix = 'limit trusted-proxies to the addresses of your proxies'
+  return parameters?.trustedProxies && { object: gateway, field: 'spec.infrastructure.parametersRef', fix }
+}
+
+function findBypass({ input }: ExplainContext, request: WebRequest, check: AddressCheck): Doubt | undefined {
+  const { rules, admits } = check
+  const { header, trustedProxies } = rules
+  const client = request.clientIp?.text ?? sampleInternetAddress
+  const snat = rules.usesProxyProtocol ? undefined : request.snatCause
+  const nodeRanges = snat ? possibleNodeRanges(input) : []
+  const lists = [...check.lists, ...rules.ranges.map((range) => [range]), trustedProxies]
+  const addresses = distinctAddresses([...lists, nodeRanges])
+  // A Service has IPv4 unless it asks otherwise.
+  const families = [4, request.clientIp?.family]
+  const nodes = addresses.filter((one) => rangesContain(nodeRanges, one) && families.includes(parseIp(one)?.family))
+  // A question that sets the header is about that one request.
+  const isHeaderFree =
+    header && !Object.keys(request.headers ?? {}).some((name) => name.toLowerCase() === header.toLowerCase())
+  const forgedBy = (peer: string): string | undefined =>
+    isHeaderFree && rangesContain(trustedProxies, peer) ? addresses.find((one) => admits(one, peer)) : undefined
+  const forged = forgedBy(client)
+  if (forged !== undefined) {
+    const { object, field, fix } = check.trustSetting ?? {
+      ...controllerSettingRef(check.model, 'proxy-real-ip-cidr'),
+      fix: 'limit proxy-real-ip-cidr to the addresses of your proxies',
+    }
+    return {
+      what: `the client may send ${header}: ${forged}, which nginx trusts`,
+      object,
+      field,
+      fix,
+      reason: invalidField(field),
+    }
+  }
+  if (snat === undefined) return undefined
+  const hasNodes = nodeAddressesOf(input.snapshot).length > 0
+  const fix = hasNodes ? snat.fix : `${snat.fix}, or add the Nodes to the input if none has such an address`
+  const cause = { ...snat, fix, reason: invalidField(snat.field) }
+  const seen = (node: string): string =>
+    `behind the traffic policy Cluster of ${printRef(snat.object)}, nginx may see a node's address, such as ${node}`
+  const admitted = nodes.find((node) => admits(node))
+  if (admitted !== undefined) return { ...cause, what: `${seen(admitted)}, which it admits` }
+  const trusted = nodes.find((node) => forgedBy(node) !== undefined)
+  return trusted === undefined ? undefined : { ...cause, what: `${seen(trusted)}, whose ${header} it trusts` }
+}
+
+/** Returns one address for each combination of the lists that contain it. */
+function distinctAddresses(lists: readonly (readonly string[])[]): readonly string[] {
+  // These come first, because a host address makes a better example than that of a network.
+  const hosts = lists
+    .flatMap(parseRanges)
+    .flatMap(({ family, first, last }) => (first < last ? ipOf(family, first + 1n).text : []))
+  const candidates = [...hosts, sampleInternetAddress, ...boundaryAddresses(lists.flat())]
+  const membershipOf = (address: string): string =>
+    [address.includes(':'), ...lists.map((list) => rangesContain(list, address))].join()
+  return [...groupBy(candidates, membershipOf).values()].flatMap((group) => group.slice(0, 1))
+}

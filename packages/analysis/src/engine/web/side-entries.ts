@@ -1,0 +1,83 @@
+// A *side entry* is a node port or external IP at which a client can reach a controller past its load balancers. If
+// those deny the client and a side entry may not, the denial is undecided.
+
+import { keyOf, refOf, type Service } from '@kubewire/kube-model'
+import { invalidField } from '../../cluster/doubt-reason.ts'
+import { nodeAddressesOf } from '../../cluster/networks.ts'
+import { listServiceEntryPoints } from '../../input/service-entry-points.ts'
+import { isPrivateAddress } from '../clients/client.ts'
+import { isPrivateIp } from '../clients/peers.ts'
+import type { ExplainContext } from '../explain-context.ts'
+import { decidingHop, type EngineHop, type Hop, unknownHop, verdictOf } from '../hop.ts'
+import { continueAfter, type ServiceCall, type StepPlan } from '../plan.ts'
+import { addressOfEntryPoint } from '../service/named-service-step.ts'
+import { findPortByNumber } from '../service/service-addresses.ts'
+import type { WebRequest } from './web-request.ts'
+
+interface SideEntry {
+  readonly service: Service
+  readonly address: Pick<ServiceCall, 'via' | 'ip'>
+}
+
+/** The node port of a LoadBalancer Service counts only if a Node has a public address. */
+export function listSideEntries(
+  { snapshot, ignoresBypasses }: ExplainContext,
+  services: readonly Service[],
+  { port, protocol, clientIp }: WebRequest,
+): readonly SideEntry[] {
+  if (ignoresBypasses) return []
+  // Nodes often have a global IPv6 address that a firewall closes, so only the client's own family counts.
+  const hasPublicNode = nodeAddressesOf(snapshot).some(
+    (ip) => !isPrivateIp(ip) && ip.family === (clientIp?.family ?? 4),
+  )
+  const isPrivateClient = clientIp !== undefined && isPrivateIp(clientIp)
+  return services.flatMap((service) =>
+    listServiceEntryPoints(service, findPortByNumber(service, port, protocol))
+      .filter((entry) => {
+        if (entry.kind === 'externalIP') return isPrivateClient || !isPrivateAddress(entry.address)
+        return entry.kind === 'nodePort' && (hasPublicNode || !entry.isBehindLoadBalancer)
+      })
+      .map((entry) => ({ service, address: addressOfEntryPoint(entry) })),
+  )
+}
+
+/**
+ * Follows `plan`, which leads through the load balancers, and then the side entries if it denies the client.
+ *
+ * @param isInternal - whether all load balancers are internal, and the client is on the internet
+ */
+export function unlessSideEntryAdmits(
+  plan: StepPlan,
+  entries: readonly (SideEntry & { readonly plan: StepPlan })[],
+  isInternal: boolean,
+): StepPlan {
+  if (entries.length === 0) return plan
+  const reconsider = (hops: readonly Hop[]): StepPlan => {
+    const denial = decidingHop(hops)
+    if (denial?.verdict !== 'fails' || !(isInternal || denial.ranges || denial.needsLogin)) return hops
+    const join = (paths: readonly (readonly Hop[])[]): StepPlan => {
+      const index = paths.findIndex((path) => verdictOf(path) !== 'fails')
+      const entry = entries[index]
+      return entry ? [sideEntryHop(denial, entry), ...(paths[index] ?? [])] : hops
+    }
+    return [{ branches: entries.map((entry) => entry.plan), join }]
+  }
+  return [continueAfter(plan, reconsider)]
+}
+
+function sideEntryHop({ what, ranges }: Hop, { service, address: { ip } }: SideEntry): EngineHop {
+  const field = ip ? 'spec.externalIPs' : 'spec.type'
+  const message = `the client may connect to ${ip ? `the external IP ${ip.text}` : 'a node port'} of Service ${keyOf(service)}`
+  const nodePortFix =
+    service.spec?.type === 'LoadBalancer' ? 'set allocateLoadBalancerNodePorts: false' : 'make it a ClusterIP Service'
+  const hop = unknownHop('service', {
+    what: `${what}, but ${message}`,
+    message,
+    object: refOf(service, 'Service'),
+    field,
+    reason: invalidField(field),
+    fix: ip ? 'remove the address from externalIPs' : `${nodePortFix}, or check that a firewall closes the port`,
+    ...(ranges && { ranges }),
+  })
+  return { ...hop, isBypassable: true }
+}
