@@ -141,6 +141,8 @@ function compareInputPair(
     ...describePossibleCuts(possibleCuts),
     ...unsimulated.mayAffectAccess,
     ...applications.mayAffectAccess,
+    ...connections.notCompared,
+    ...endToEnd.notCompared,
   ]
   const componentsNotCompared = notComparedByComponents(inputs, componentResults)
   // The changed Helm values to suggest for `diff.harmlessValues` in kubewire.yaml. If a protection is lost, a changed
@@ -150,14 +152,7 @@ function compareInputPair(
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0),
     ...sections,
-    notCompared: [
-      ...uncertainties,
-      ...componentsNotCompared,
-      ...unsimulated.harmless,
-      ...connections.notCompared,
-      ...endToEnd.notCompared,
-      ...applications.harmless,
-    ],
+    notCompared: [...uncertainties, ...componentsNotCompared, ...unsimulated.harmless, ...applications.harmless],
     ...(suggestedValues.length > 0 && { uncomparedValues: suggestedValues }),
     uncertainties,
     // Every component reports the same unreadable documents, so the first is enough.

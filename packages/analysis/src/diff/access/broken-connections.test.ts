@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest'
-import { app, deployment, ingress, object } from '../../fixtures/objects.ts'
+import { describe, expect, it } from 'vitest'
+import { app, deployment, ingress, object, policy, withMetadata } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
 import { diff } from '../diff-all.ts'
 import { printDiff } from '../report/print-diff.ts'
@@ -55,11 +55,62 @@ it.each([
   })
 })
 
-it('spends its budget on the changed Ingress, and says what is left', () => {
-  const side = (port) => toInput([...base, ingress('a', ['/a Prefix web']), site({}, `/x Prefix web ${port}`)])
-  expect(brokenConnectionEntries([side(80), side(81)], {}, 1)).toMatchObject({
-    entries: [{ section: 'cut' }],
-    notCompared: [expect.stringContaining('1 more')],
+describe('with too many URLs', () => {
+  const names = ['a', 'b', 'c']
+  const sites = (change = (one) => one, portOf = () => 80) =>
+    toInput(
+      names
+        .flatMap((name) => [
+          ...app(name),
+          ingress(name, [`/ Prefix ${name} ${portOf(name)}`], {}, { host: `${name}.test` }),
+        ])
+        .map(change),
+    )
+  const labelled = (labels) => (one) => {
+    const { template } = one.spec
+    const metadata = template && { labels: { ...template.metadata.labels, ...labels } }
+    return withMetadata(
+      { ...one, spec: { ...one.spec, ...(template && { template: { ...template, metadata } }) } },
+      { labels },
+    )
+  }
+  const within = (after, before = sites()) => brokenConnectionEntries([before, after], {}, 1)
+
+  it('follows the URL with a wrong port, although every object has a new label', () => {
+    const after = sites(labelled({ release: '2' }), (name) => (name === 'c' ? 81 : 80))
+    expect(within(after)).toMatchObject({ entries: [{ section: 'cut' }], notCompared: [] })
+  })
+
+  it.each([
+    ['a label that nothing selects', labelled({ release: '2', 'helm.sh/chart': 'shop-2' })],
+    ['an image', (one) => JSON.parse(JSON.stringify(one).replace('"image":"main"', '"image":"next"'))],
+    [
+      'a timeout',
+      (one) =>
+        withMetadata(
+          one,
+          one.kind === 'Ingress' ? { annotations: { 'nginx.ingress.kubernetes.io/proxy-read-timeout': '90' } } : {},
+        ),
+    ],
+  ])('omits nothing for %s', (_, change) => {
+    expect(within(sites(change))).toEqual({ entries: [], notCompared: [] })
+  })
+
+  it.each([
+    ['the ports of the rules', sites(undefined, () => 81)],
+    [
+      'the ports of the Pods',
+      sites((one) => JSON.parse(JSON.stringify(one).replace('"containerPort":8080', '"containerPort":81'))),
+    ],
+    ['a label that a Service selects', sites(labelled({ app: 'other' }))],
+    ['a NetworkPolicy', toInput([...sites().objects, policy('deny', '')])],
+  ])('says how many it omits after a change of %s', (_, after) => {
+    expect(within(after).notCompared).toEqual([expect.stringContaining('2 more')])
+  })
+
+  it('follows one of the URLs with the same backend', () => {
+    const side = (port) => toInput([...app('a'), ingress('a', [`/x Prefix a ${port}`, `/y Prefix a ${port}`])])
+    expect(within(side(81), side(80))).toMatchObject({ entries: [{ section: 'cut' }], notCompared: [] })
   })
 })
 

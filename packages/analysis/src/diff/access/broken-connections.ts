@@ -21,6 +21,7 @@ import { findLostNames } from '../evaluate/name-answers.ts'
 import type { EffectChange } from '../report/effect.ts'
 import { type ConnectionCheck, chooseConnectionChecks } from '../samples/connection-checks.ts'
 import { workloadIndexOf } from '../samples/workloads.ts'
+import { createAffectedUrlFilter } from './affected-urls.ts'
 import type { AccessComparison, AccessEntry } from './entry.ts'
 
 type Inputs = readonly [before: Input, after: Input]
@@ -39,7 +40,7 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
     ignoresBypasses: true,
   })
   const [before, after] = [contextOf(inputs[0]), contextOf(inputs[1])]
-  const { checks, omittedUrlCount } = chooseConnectionChecks(inputs, maxUrls)
+  const { checks, omittedUrlCount } = chooseConnectionChecks(inputs, maxUrls, () => createAffectedUrlFilter(inputs))
   const entriesOf = (check: ConnectionCheck): readonly AccessEntry[] => {
     // `check.follow` simulates the connection, and `answerFromHops` reduces its steps to an answer. The client is put
     // on the private network, so that it reaches internal load balancers too.
@@ -74,7 +75,7 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
   return {
     entries: [...lostEndpointEntries(inputs), ...nameEntries, ...simulatedEntries, ...unverifiablePortEntries(inputs)],
     notCompared:
-      omittedUrlCount === 0 ? [] : [`the verdicts of ${omittedUrlCount} more URLs in the changed namespaces`],
+      omittedUrlCount === 0 ? [] : [`the verdicts of ${omittedUrlCount} more URLs that the change may affect`],
   }
 }
 

@@ -209,7 +209,12 @@ describe('a Service port', () => {
 
 describe('with too many pairs', () => {
   const names = (namespace, length) => Array.from({ length }, (_, at) => `${namespace}/w${at}`)
-  const objects = [...names('far', 12), ...names('near', 12)].flatMap(app)
+  const selector = {
+    matchExpressions: [{ key: 'app', operator: 'In', values: names('', 12).map((one) => one.slice(1)) }],
+  }
+  // This policy selects no Pod, but tells the workloads apart.
+  const distinguishing = policy('elsewhere/p', '', { podSelector: selector })
+  const objects = [...[...names('far', 12), ...names('near', 12)].flatMap(app), distinguishing]
   const isolating = (direction) => [policy('near/p', 'w0', { policyTypes: [direction] })]
   const sampled = (direction, budget) =>
     connectionChanges(toInput(objects), toInput([...objects, ...isolating(direction)]), budget)

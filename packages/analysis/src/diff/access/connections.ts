@@ -16,18 +16,23 @@ import { buildWitness, printFromArgument } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import { evaluatePoliciesAtBothEnds, policyDecidingObjects } from '../evaluate/policy-answers.ts'
 import type { WorkloadSides } from '../samples/pod-classes.ts'
-import { chooseServiceClientPairs, otherNamespacesClient, resolveClientPeer } from '../samples/service-pairs.ts'
+import {
+  chooseServiceClientPairs,
+  otherNamespacesClient,
+  resolveClientPeer,
+  type ServiceClientPair,
+} from '../samples/service-pairs.ts'
 import { workloadIndexOf } from '../samples/workloads.ts'
 import { type AccessComparison, type AccessEntry, hasUnknownOutcome, type PolicyEntry } from './entry.ts'
 import { workloadPolicyEntries } from './workload-policies.ts'
 
-/** A changed result for the connections from one client to one callee. */
+/** A changed result for the connections from some clients to one callee. */
 interface ServiceFinding {
   readonly section: AccessEntry['section']
   readonly calleeKey: string
   /** The callee on the new side. */
   readonly callee: Callee
-  readonly clientName: string
+  readonly clientNames: readonly string[]
   readonly oldAnswer: AccessAnswer
   readonly newAnswer: AccessAnswer
 }
@@ -60,59 +65,61 @@ export function servicePolicyEntries(
 ): Omit<AccessComparison, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
   const sides = [workloadIndexOf(inputs[0]), workloadIndexOf(inputs[1])] as const
   const { pairs, maxPairsPerChangedEnd } = chooseServiceClientPairs(sides[0], sides[1], maxPairs)
-  const findings = pairs.flatMap(([calleeKey, clientName]) => compareClientToCallee(sides, calleeKey, clientName))
+  const findings = pairs.flatMap((pair) => compareClientsToCallees(sides, pair))
   const groups = groupBy(
     findings,
     ({ calleeKey, oldAnswer, newAnswer }) => `${calleeKey} ${oldAnswer.outcome} ${newAnswer.outcome}`,
   )
+  // A client that is not a workload comes last.
+  const positions = new Map([...sides[1].podsByWorkload.keys()].map((name, index) => [name, index]))
+  const positionOf = (name: string): number => positions.get(name) ?? positions.size
   const entries = [...groups.values()].flatMap((group) => {
     const [first] = group
-    const clients = group.map(({ clientName }) => clientName)
+    const clients = group.flatMap(({ clientNames }) => clientNames).sort((a, b) => positionOf(a) - positionOf(b))
     return first === undefined ? [] : [buildServiceEntry(inputs, sides, first, clients)]
   })
-  const omittedNote = `connections beyond the ${maxPairsPerChangedEnd} nearest workloads of each changed one; see the changed policies`
+  const omittedNote = `connections beyond the ${maxPairsPerChangedEnd} nearest kinds of workload of each changed one; see the changed policies`
   return { entries, notCompared: maxPairsPerChangedEnd === undefined ? [] : [omittedNote] }
 }
 
-/** Compares the connection from one client to one callee. */
-function compareClientToCallee(
+/** Compares the connection from the first client to the first callee, and returns that result for each callee. */
+function compareClientsToCallees(
   [before, after]: WorkloadSides,
-  calleeKey: string,
-  clientName: string,
+  [calleeKeys, allClientNames]: ServiceClientPair,
 ): readonly ServiceFinding[] {
-  const oldCallee = before.servicePortsByKey.get(calleeKey)
-  const callee = after.servicePortsByKey.get(calleeKey)
+  const [[firstKey = ''], [clientName = '']] = [calleeKeys, allClientNames]
+  const oldCallee = before.servicePortsByKey.get(firstKey)
+  const newCallee = after.servicePortsByKey.get(firstKey)
   const oldAnswer = evaluatePoliciesAtBothEnds(before, resolveClientPeer(before, clientName), oldCallee)
-  const newAnswer = evaluatePoliciesAtBothEnds(after, resolveClientPeer(after, clientName), callee)
-  if (callee === undefined || oldAnswer === newAnswer) return []
-  // Connections from a workload to a Service that only the workload itself backs are not reported.
-  const isOwnService =
-    workloadsBehind(callee).every((workload) => workload === clientName) &&
-    callee.endpoints.every(({ peer }) => peer.kind === 'pod')
-  if (isOwnService) return []
+  const newAnswer = evaluatePoliciesAtBothEnds(after, resolveClientPeer(after, clientName), newCallee)
+  if (oldAnswer === newAnswer) return []
   // `otherNamespacesClient` represents the Pods that are not in the input. Their labels are unknown, so the outcome
   // `unknown` is no evidence of a change.
   if (clientName === otherNamespacesClient && hasUnknownOutcome({ oldAnswer, newAnswer })) return []
   // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
   // of the other side.
-  if (hasAssumedPods(oldCallee) !== hasAssumedPods(callee)) return []
-  return classifyDifference(oldAnswer, newAnswer, { checkKind: 'policy' }).map(({ section }) => ({
-    section,
-    calleeKey,
-    callee,
-    clientName,
-    oldAnswer,
-    newAnswer,
-  }))
+  if (hasAssumedPods(oldCallee) !== hasAssumedPods(newCallee)) return []
+  const differences = classifyDifference(oldAnswer, newAnswer, { checkKind: 'policy' })
+  return calleeKeys.flatMap((calleeKey) => {
+    const callee = after.servicePortsByKey.get(calleeKey)
+    if (callee === undefined) return []
+    // Connections from a workload to a Service that only the workload itself backs are not reported.
+    const workloads = new Set(workloadsBehind(callee))
+    const hasOneWorkload = workloads.size === 1 && callee.endpoints.every(({ peer }) => peer.kind === 'pod')
+    const clientNames = allClientNames.filter((name) => !(hasOneWorkload && workloads.has(name)))
+    if (clientNames.length === 0) return []
+    return differences.map(({ section }) => ({ section, calleeKey, callee, clientNames, oldAnswer, newAnswer }))
+  })
 }
 
 /** Builds one entry for all `clients` that have the same results. The given finding serves as its example. */
 function buildServiceEntry(
   inputs: readonly [Input, Input],
   [before, after]: WorkloadSides,
-  { section, calleeKey, callee, clientName, oldAnswer, newAnswer }: ServiceFinding,
+  { section, calleeKey, callee, oldAnswer, newAnswer }: ServiceFinding,
   clients: readonly string[],
 ): PolicyEntry {
+  const [clientName = ''] = clients
   // The objects whose changed fields the example lists.
   const objects = (): readonly ObjectRef[] =>
     [after, before].flatMap((side) => [

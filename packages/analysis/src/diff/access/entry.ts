@@ -17,7 +17,7 @@ export interface AccessEntry {
 /** The result of one access comparison. */
 export interface AccessComparison {
   readonly entries: readonly AccessEntry[]
-  /** Descriptions of what was skipped to limit the running time. */
+  /** Descriptions of what a change may affect, but was skipped to limit the running time. */
   readonly notCompared: readonly string[]
 }
 

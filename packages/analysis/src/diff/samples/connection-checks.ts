@@ -5,7 +5,8 @@
 // To follow a connection is to simulate it as `kubewire explain` does. The result is a list of hops: steps such as the
 // DNS lookup or the NetworkPolicy check, each with a verdict.
 
-import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { groupBy, type Ingress, type KubeObject, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { classOf } from '@kubewire/kube-model/infer'
 import { noClusterDnsHop } from '../../engine/dns/dns-failures.ts'
 import type { ExplainContext } from '../../engine/explain-context.ts'
 import type { Hop } from '../../engine/hop.ts'
@@ -18,7 +19,7 @@ import { followPublishedHost, listPublications, type Publication } from '../../e
 import type { Input } from '../../input/input.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'
 import { uniqueByJsonKey } from './clients.ts'
-import { differingObjects, workloadIndexOf } from './workloads.ts'
+import { differingObjects, objectsByName, workloadIndexOf } from './workloads.ts'
 
 /** A connection that exists on both sides, with a function that follows it on one side. */
 export interface ConnectionCheck {
@@ -38,25 +39,27 @@ export interface ConnectionCheck {
   follow(context: ExplainContext): readonly Hop[]
 }
 
-/** How close a URL's rule or Service is to a changed object. */
-const distanceFromChange = { changed: 0, sameNamespace: 1, unrelated: 2 }
-
 /**
- * Returns the connections to follow, and the number of URLs in changed namespaces that were skipped.
+ * Returns the connections to follow, and the number of URLs that were skipped although the change may affect them.
  *
- * @param urlBudget - the maximum number of URLs, since each costs a pass over all Ingresses. Those closest to a changed
- * object are preferred.
+ * @param urlBudget - the maximum number of URLs, since each costs a pass over all Ingresses
+ * @param createFilter - returns a test for whether the change can affect a URL. It is called only over the budget.
  */
 export function chooseConnectionChecks(
   inputs: readonly [Input, Input],
   urlBudget: number,
+  createFilter: () => (publication: Publication) => boolean,
 ): { readonly checks: readonly ConnectionCheck[]; readonly omittedUrlCount: number } {
   const changed = differingObjects(inputs)
   if (changed.size === 0) return { checks: [], omittedUrlCount: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
-  const requests = requestsByDistance(inputs, changed, namespaces)
-  const urlChecks = requests.slice(0, urlBudget).map(({ sampleRequest }) => urlCheck(sampleRequest))
-  const omitted = requests.slice(urlBudget).filter(({ distance }) => distance !== distanceFromChange.unrelated)
+  const publications = publicationsByDistance(inputs, changed, namespaces)
+  const all = uniqueByJsonKey(publications, ({ sampleRequest }) => sampleRequest)
+  const { chosen, omittedUrlCount } =
+    all.length > urlBudget
+      ? chooseWithinBudget(inputs, publications, urlBudget, createFilter())
+      : { chosen: all, omittedUrlCount: 0 }
+  const urlChecks = chosen.map(({ sampleRequest }) => urlCheck(sampleRequest))
   return {
     checks: [
       ...urlChecks,
@@ -64,20 +67,65 @@ export function chooseConnectionChecks(
       ...servicePortChecks(inputs, namespaces),
       ...dnsChecks(inputs),
     ],
-    omittedUrlCount: omitted.length,
+    omittedUrlCount,
   }
 }
 
 /**
- * Returns the distinct sample requests whose URL both sides publish, those closest to a changed object first. A
- * `Publication` is one backend of an Ingress or route rule. Its `sampleRequest` matches that rule, and has the URL in
- * `to`.
+ * Chooses one of each group of URLs that are *alike*: their rules have the same settings and backends on each side, so
+ * they differ only in routing, which `compareRequests` covers without a limit. Affected URLs come first.
  */
-function requestsByDistance(
+function chooseWithinBudget(
+  inputs: readonly [Input, Input],
+  publications: readonly Publication[],
+  budget: number,
+  isAffected: (publication: Publication) => boolean,
+): { readonly chosen: readonly Publication[]; readonly omittedUrlCount: number } {
+  const requestKeyOf = ({ sampleRequest }: Publication): string => JSON.stringify(sampleRequest)
+  const sides = inputs.map((input) => ({ input, byRequest: groupBy(listPublications(input), requestKeyOf) }))
+  const likenessOf = (publication: Publication): string => {
+    const rules = sides.map(({ input, byRequest }) =>
+      (byRequest.get(requestKeyOf(publication)) ?? []).map(({ owner, service, port }) => {
+        const { metadata, spec = {} }: KubeObject & { spec?: object } = objectsByName(input).get(printRef(owner)) ?? {}
+        const { hostnames: _hostnames, tls: _tls, ...ofRoute } = spec as { hostnames?: unknown; tls?: unknown }
+        const settings = owner.kind === 'Ingress' ? classOf({ metadata, spec } as Ingress) : ofRoute
+        return [owner.namespace, metadata?.annotations, settings, service, port]
+      }),
+    )
+    // If several rules have the URL, the order of their objects may decide.
+    const { sampleRequest } = publication
+    const { request, port } = parseConnectionTarget(sampleRequest)
+    return JSON.stringify([rules, rules.some(({ length }) => length > 1) ? sampleRequest : [request?.scheme, port]])
+  }
+  const affectedKeys = new Set(publications.filter(isAffected).map(requestKeyOf))
+  const distinct = uniqueByJsonKey(publications, requestKeyOf)
+  const affected = distinct.filter((one) => affectedKeys.has(requestKeyOf(one)))
+  const groups = [...groupBy(affected, likenessOf).values()]
+  const others = uniqueByJsonKey(
+    distinct.filter((one) => !affectedKeys.has(requestKeyOf(one))),
+    likenessOf,
+  )
+  // What is left of the budget goes to further members of the groups, so that the report names them too.
+  const ranked = [
+    ...groups.flatMap((group) => group.slice(0, 1)),
+    ...others,
+    ...groups.flatMap((group) => group.slice(1)),
+  ]
+  return { chosen: ranked.slice(0, budget), omittedUrlCount: groups.slice(budget).flat().length }
+}
+
+/** How close a URL's rule or Service is to a changed object. */
+const distanceFromChange = { changed: 0, sameNamespace: 1, unrelated: 2 }
+
+/**
+ * Returns the publications whose URL both sides have, those closest to a changed object first. A `Publication` is one
+ * backend of an Ingress or route rule. Its `sampleRequest` matches that rule, and has the URL in `to`.
+ */
+function publicationsByDistance(
   [before, after]: readonly [Input, Input],
   changedObjects: ReadonlyMap<string, unknown>,
   changedNamespaces: ReadonlySet<string>,
-): readonly { readonly sampleRequest: Publication['sampleRequest']; readonly distance: number }[] {
+): readonly Publication[] {
   const distanceOf = (refs: readonly ObjectRef[]): number => {
     if (refs.some((ref) => changedObjects.has(printRef(ref)))) return distanceFromChange.changed
     const isNear = refs.some(({ namespace = '' }) => changedNamespaces.has(namespace))
@@ -98,9 +146,9 @@ function requestsByDistance(
     // An Ingress has publications for both HTTP and HTTPS. The secondary one, such as HTTP for an Ingress with TLS, is
     // skipped.
     .filter(({ isSecondaryScheme }) => !isSecondaryScheme)
-    .map(({ owner, service, sampleRequest }) => ({ sampleRequest, distance: distanceOf([owner, service]) }))
+    .map((publication) => ({ publication, distance: distanceOf([publication.owner, publication.service]) }))
     .sort((a, b) => a.distance - b.distance)
-  return uniqueByJsonKey(ranked, ({ sampleRequest }) => sampleRequest)
+  return ranked.map(({ publication }) => publication)
 }
 
 /** Returns one check for each host in its secondary scheme, which uses other ports of the controller. */

@@ -23,7 +23,7 @@ import {
 } from './pod-classes.ts'
 import { portsToCheck, sampleRulePorts } from './sample-ports.ts'
 import { sampleLabelSets } from './selector-samples.ts'
-import { policyRelevantState } from './service-pairs.ts'
+import { hasPolicyStateChanged } from './service-pairs.ts'
 
 /** The connections to check in one direction for the Pod under test. */
 export interface PolicyChecks {
@@ -56,12 +56,9 @@ export function choosePolicyChecks(sides: WorkloadSides): readonly PolicyChecks[
   for (const [name, newPod] of after.podsByWorkload) {
     const oldPod = before.podsByWorkload.get(name)
     if (oldPod === undefined) continue
-    for (const direction of directions) {
-      // `policyRelevantState` has the Pod's labels and ports, and the policies that select it.
-      const oldState = policyRelevantState(before, peerOf(oldPod), direction)
-      const newState = policyRelevantState(after, peerOf(newPod), direction)
-      if (!deepEqual(oldState, newState)) addChecks(workloadConnectionEnd(sides, newPod), direction)
-    }
+    for (const direction of directions)
+      if (hasPolicyStateChanged(sides, [peerOf(oldPod), peerOf(newPod)], direction))
+        addChecks(workloadConnectionEnd(sides, newPod), direction)
   }
   for (const podUnderTest of syntheticPodsUnderTest(sides))
     for (const direction of directions) addChecks(podUnderTest, direction)

@@ -5,11 +5,18 @@
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { peerOf } from '../../engine/clients/peers.ts'
 import { dnsAndInternetCallees } from '../../engine/policy/connections.ts'
+import { declaredPorts } from '../../input/pod-ports.ts'
 import type { Direction, FlowEnd } from '../../policy/network-policy.ts'
+import { policyWordsOf, selectableLabels } from './selectable-labels.ts'
 import type { WorkloadIndex } from './workloads.ts'
 
-/** The key of a Service port in `WorkloadIndex.servicePortsByKey`, and the name of a client. */
-export type ServiceClientPair = readonly [servicePortKey: string, clientName: string]
+/**
+ * The keys of Service ports in `WorkloadIndex.servicePortsByKey`, and the names of clients. Policies treat the members
+ * of each list alike on both sides, so the result for the first two holds for all.
+ */
+export type ServiceClientPair = readonly [servicePortKeys: Alike, clientNames: Alike]
+
+type Alike = readonly string[]
 
 const outsideClient = 'clients outside the cluster'
 /** The name of the client that represents the Pods that are not in the input. */
@@ -31,53 +38,85 @@ export function chooseServiceClientPairs(
 ): { readonly pairs: readonly ServiceClientPair[]; readonly maxPairsPerChangedEnd: number | undefined } {
   if (before.context.policies.all.length + after.context.policies.all.length === 0)
     return { pairs: [], maxPairsPerChangedEnd: undefined }
-  const clientNames = [...after.podsByWorkload.keys()].filter((clientName) => before.podsByWorkload.has(clientName))
-  const servicePortKeys = [...after.servicePortsByKey.keys()].filter((servicePortKey) =>
-    before.servicePortsByKey.has(servicePortKey),
+  const sides = [before, after] as const
+  const words = policyWordsOf(before.context.input)(after.context.input)
+  const hasIpBlocks = words.has('ipBlock')
+  const identityOf = (peer: FlowEnd): unknown => {
+    if (peer.kind !== 'pod') return peer.ip?.text
+    const { labels, namespace, spec, addresses, isAddressAssumed, ref } = peer.pod
+    const known = addresses.map(({ text, family }) => (hasIpBlocks && !isAddressAssumed ? text : family))
+    return [namespace, selectableLabels(labels, words), spec.hostNetwork, known, ref.kind === 'Service']
+  }
+  const clients = groupAlike(before.podsByWorkload, after.podsByWorkload, (name) =>
+    sides.map((side) => identityOf(resolveClientPeer(side, name))),
   )
-  const changedClients = clientNames.filter(
-    (name) => !deepEqual(clientPolicyState(before, name), clientPolicyState(after, name)),
+  const servicePorts = groupAlike(before.servicePortsByKey, after.servicePortsByKey, (key) =>
+    sides.map((side) => {
+      const { service, protocol, isExposed, endpoints = [] } = side.servicePortsByKey.get(key) ?? {}
+      const ends = endpoints.map(({ peer, port }) => [port, identityOf(peer), namedPortsOf(peer)])
+      return service ? [protocol, isExposed, ends] : key
+    }),
   )
-  const changedServicePorts = servicePortKeys.filter(
-    (key) => !deepEqual(servicePortPolicyState(before, key), servicePortPolicyState(after, key)),
+  const changedClients = clients.filter(([name = '']) =>
+    hasPolicyStateChanged(sides, [resolveClientPeer(before, name), resolveClientPeer(after, name)], 'egress'),
   )
+  const changedServicePorts = servicePorts.filter(([key = '']) => {
+    const [oldState, newState] = sides.map((side) =>
+      side.servicePortsByKey
+        .get(key)
+        ?.endpoints.map(({ peer, port }) => [port, policyRelevantState(side, peer, 'ingress', words)]),
+    )
+    return !deepEqual(oldState, newState)
+  })
   const maxPairsPerChangedEnd = Math.max(
     minPairsPerChangedEnd,
     Math.floor(pairBudget / (changedClients.length + changedServicePorts.length)),
   )
-  const clientNamespace = (clientName: string): string => namespaceOf(resolveClientPeer(after, clientName))
-  const servicePortNamespace = (servicePortKey: string): string =>
-    namespaceOf(after.servicePortsByKey.get(servicePortKey)?.endpoints[0]?.peer)
-  const clientsByNamespace = groupBy(clientNames, clientNamespace)
-  const servicePortsByNamespace = groupBy(servicePortKeys, servicePortNamespace)
+  const clientNamespace = ([name = '']: Alike): string => namespaceOf(resolveClientPeer(after, name))
+  const servicePortNamespace = ([key = '']: Alike): string =>
+    namespaceOf(after.servicePortsByKey.get(key)?.endpoints[0]?.peer)
+  const clientsByNamespace = groupBy(clients, clientNamespace)
+  const servicePortsByNamespace = groupBy(servicePorts, servicePortNamespace)
 
   const pairs = new Map<string, ServiceClientPair>()
-  const add = (servicePortKey: string, clientName: string): void => {
-    pairs.set(`${servicePortKey} ${clientName}`, [servicePortKey, clientName])
+  const add = (keys: Alike, names: Alike): void => {
+    pairs.set(`${keys[0]} ${names[0]}`, [keys, names])
   }
-  for (const servicePortKey of changedServicePorts) {
-    const neighbours = clientsByNamespace.get(servicePortNamespace(servicePortKey)) ?? []
-    for (const clientName of takePreferredFirst(clientNames, neighbours, maxPairsPerChangedEnd))
-      add(servicePortKey, clientName)
+  for (const keys of changedServicePorts) {
+    const neighbours = clientsByNamespace.get(servicePortNamespace(keys)) ?? []
+    for (const names of takePreferredFirst(clients, neighbours, maxPairsPerChangedEnd)) add(keys, names)
     // Also test one client that is not in the input: an external one for a NodePort or LoadBalancer Service
     // (`isExposed`), and otherwise a Pod of another namespace.
-    add(servicePortKey, after.servicePortsByKey.get(servicePortKey)?.isExposed ? outsideClient : otherNamespacesClient)
+    add(keys, [after.servicePortsByKey.get(keys[0] ?? '')?.isExposed ? outsideClient : otherNamespacesClient])
   }
-  for (const clientName of changedClients) {
-    const neighbours = servicePortsByNamespace.get(clientNamespace(clientName)) ?? []
-    for (const servicePortKey of takePreferredFirst(servicePortKeys, neighbours, maxPairsPerChangedEnd))
-      add(servicePortKey, clientName)
+  for (const names of changedClients) {
+    const neighbours = servicePortsByNamespace.get(clientNamespace(names)) ?? []
+    for (const keys of takePreferredFirst(servicePorts, neighbours, maxPairsPerChangedEnd)) add(keys, names)
     // Also test the client's connections to the cluster DNS and the internet.
-    for (const servicePortKey of dnsAndInternetCallees.keys()) add(servicePortKey, clientName)
+    for (const key of dnsAndInternetCallees.keys()) add([key], names)
   }
   const isSampled =
-    (changedServicePorts.length > 0 && clientNames.length > maxPairsPerChangedEnd) ||
-    (changedClients.length > 0 && servicePortKeys.length > maxPairsPerChangedEnd)
+    (changedServicePorts.length > 0 && clients.length > maxPairsPerChangedEnd) ||
+    (changedClients.length > 0 && servicePorts.length > maxPairsPerChangedEnd)
   return { pairs: [...pairs.values()], maxPairsPerChangedEnd: isSampled ? maxPairsPerChangedEnd : undefined }
 }
 
+/** Groups the keys that both sides have by their identity. */
+function groupAlike(
+  before: ReadonlyMap<string, unknown>,
+  after: ReadonlyMap<string, unknown>,
+  identityOf: (key: string) => unknown,
+): readonly Alike[] {
+  const keys = [...after.keys()].filter((key) => before.has(key))
+  return [...groupBy(keys, (key) => JSON.stringify(identityOf(key))).values()]
+}
+
+function namedPortsOf(peer: FlowEnd): unknown {
+  return peer.kind === 'pod' && declaredPorts(peer.pod).filter(({ name }) => name)
+}
+
 /** Returns up to `limit` items of `all`. If some must be dropped, those in `preferred` are kept first. */
-function takePreferredFirst(all: readonly string[], preferred: readonly string[], limit: number): readonly string[] {
+function takePreferredFirst(all: readonly Alike[], preferred: readonly Alike[], limit: number): readonly Alike[] {
   if (all.length <= limit) return all
   const candidates = new Set([...preferred.slice(0, limit), ...all.slice(0, limit)])
   return [...candidates].slice(0, limit)
@@ -87,32 +126,33 @@ function namespaceOf(peer: FlowEnd | undefined): string {
   return peer?.kind === 'pod' ? peer.pod.namespace : ''
 }
 
-function clientPolicyState(side: WorkloadIndex, clientName: string): unknown {
-  return policyRelevantState(side, resolveClientPeer(side, clientName), 'egress')
+/** Reports whether one end of a connection differs between the sides in a way that can affect NetworkPolicy. */
+export function hasPolicyStateChanged(
+  [before, after]: readonly [WorkloadIndex, WorkloadIndex],
+  [oldPeer, newPeer]: readonly [FlowEnd, FlowEnd],
+  direction: Direction,
+): boolean {
+  const words = policyWordsOf(before.context.input)(after.context.input)
+  return !deepEqual(
+    policyRelevantState(before, oldPeer, direction, words),
+    policyRelevantState(after, newPeer, direction, words),
+  )
 }
 
-function servicePortPolicyState(side: WorkloadIndex, servicePortKey: string): unknown {
-  return side.servicePortsByKey
-    .get(servicePortKey)
-    ?.endpoints.map(({ peer, port }) => [port, policyRelevantState(side, peer, 'ingress')])
-}
-
-/**
- * Returns the properties of a Pod that affect NetworkPolicy decisions. An end of a connection counts as changed if they
- * differ between the two sides. Returns `undefined` for a peer that is not a Pod of the input.
- */
-export function policyRelevantState(
+/** Returns the properties of a Pod that affect NetworkPolicy decisions, or `undefined` for any other peer. */
+function policyRelevantState(
   { context: { policies } }: WorkloadIndex,
   peer: FlowEnd,
   direction: Direction,
+  words: ReadonlySet<string>,
 ): unknown {
   if (peer.kind !== 'pod') return undefined
   const { labels, namespace, spec } = peer.pod
   return [
-    labels,
+    selectableLabels(labels, words),
     spec.hostNetwork,
     spec.containers?.map(({ ports }) => ports),
-    policies.environment.namespaceLabels(namespace),
+    selectableLabels(policies.environment.namespaceLabels(namespace), words),
     policies.isolatingPoliciesOf(peer.pod, direction).map((policy) => policy.spec),
   ]
 }
