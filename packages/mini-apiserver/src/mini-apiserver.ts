@@ -84,11 +84,15 @@ export interface MiniApiServer extends AsyncDisposable {
    * an object is invalid.
    */
   apply<T extends KubeObject>(...objects: readonly T[]): void
+  /** The same for objects of several types. */
+  apply<T extends readonly KubeObject[]>(...objects: T): void
   /**
    * Stores objects without validation or defaults, to simulate data that another server or an older release accepted.
    * Only the resourceVersion is assigned, so supply the uid and creation time yourself.
    */
   put<T extends KubeObject>(...objects: readonly T[]): void
+  /** The same for objects of several types. */
+  put<T extends readonly KubeObject[]>(...objects: T): void
   /** Removes an object immediately, ignoring finalizers and grace periods. */
   delete(kind: string, name: string, namespace?: string): void
   /** Applies a directory of manifests and watches it for changes; resolves after the first load. */
@@ -191,10 +195,10 @@ function createServerHandle({
     certificate: certificate?.cert,
     kubeconfig: () =>
       printKubeconfig({ url, token: adminToken, ...(certificate ? { certificate: certificate.cert } : {}) }),
-    apply: (...objects) => {
+    apply: (...objects: readonly KubeObject[]) => {
       for (const object of objects) applyDirectly(state, object)
     },
-    put: (...objects) => {
+    put: (...objects: readonly KubeObject[]) => {
       for (const object of objects) putUnchecked(state, object)
     },
     delete: (kind, name, namespace) => {

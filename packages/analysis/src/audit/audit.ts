@@ -5,6 +5,7 @@ import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { describeSkipped, printCountAndNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { isUnreadableInput } from '../input/input.ts'
+import { withAssumedSecrets } from '../input/referenced-secrets.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { buildAudit } from './build-audit.ts'
@@ -29,9 +30,11 @@ export interface AuditResult {
  */
 export function audit(source: Source, options: IngressOptions = {}): AuditResult {
   const input = toInput(source)
+  // Files rarely contain the Secrets of logins, which an operator or another repository may create.
+  const completed = input.isCluster ? input : withAssumedSecrets(input)
   // `translation.value` is the model that the controller builds from the Ingresses of its class. The Ingresses of any
   // other class, or of none, are in `ignoredIngresses`.
-  const { snapshot, translation, ignoredIngresses } = resolveCluster(input, { ingress: options }).replacement()
+  const { snapshot, translation, ignoredIngresses } = resolveCluster(completed, { ingress: options }).replacement()
   const otherClassNote = `the annotation values of Ingresses of another class or of none (see --ingress-class): ${printCountAndNames(ignoredIngresses.map(keyOf))}`
   const skippedManifests = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')
   return {

@@ -1,8 +1,14 @@
 // Lists the ConfigMaps from which Gateways and routes take their settings, and finds the objects that those settings
 // need but the input lacks.
 
-import { type ConfigMap, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
-import type { Gateway, GatewaySnapshot, RouteRule } from '@kubewire/kube-model/gateway'
+import { type ConfigMap, type KubeObject, type ObjectRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import {
+  type Gateway,
+  type GatewayRoute,
+  type GatewaySnapshot,
+  gatewayKindOf,
+  type RouteRule,
+} from '@kubewire/kube-model/gateway'
 import { caReferencesOf } from './referenced-secrets.ts'
 
 /** Returns the ConfigMaps that the ExtensionRef filters of a rule and of its backends name. */
@@ -16,6 +22,16 @@ export function extensionRefsOf({ filters = [], backendRefs = [] }: RouteRule, n
 export function parametersRefsOf({ metadata, spec }: Gateway): readonly ObjectRef[] {
   const { kind, name = '' } = spec?.infrastructure?.parametersRef ?? {}
   return kind === 'ConfigMap' ? [{ kind, namespace: metadata?.namespace ?? '', name }] : []
+}
+
+/** Returns the ConfigMaps that configure an object, if it is a Gateway or route. */
+export function settingRefsOf(original: KubeObject): readonly ObjectRef[] {
+  const kind = gatewayKindOf(original)
+  if (kind !== 'Gateway' && kind !== 'HTTPRoute' && kind !== 'GRPCRoute') return []
+  const object = withDefaultNamespace(original)
+  if (kind === 'Gateway') return parametersRefsOf(object)
+  const { rules = [] } = (object as GatewayRoute).spec ?? {}
+  return rules.flatMap((rule) => extensionRefsOf(rule, object.metadata?.namespace))
 }
 
 /** Returns those of the ConfigMaps that are in the input. */

@@ -12,6 +12,7 @@ export {
   type Listener,
   type ListenerSet,
   type ReferenceGrant,
+  type StatusCondition,
 } from '../objects/gateway.ts'
 export type {
   CorsFilter,

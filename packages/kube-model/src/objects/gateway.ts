@@ -41,6 +41,25 @@ export interface Gateway extends KubeObject {
       }
     }
   }
+  readonly status?: {
+    readonly addresses?: readonly { readonly type?: string; readonly value?: string }[]
+    readonly conditions?: readonly StatusCondition[]
+    readonly listeners?: readonly {
+      readonly name: string
+      readonly attachedRoutes?: number
+      readonly conditions?: readonly StatusCondition[]
+    }[]
+  }
+}
+
+/** A condition in the status of a Gateway or listener. */
+export interface StatusCondition {
+  readonly type: string
+  readonly status: 'True' | 'False' | 'Unknown'
+  readonly reason: string
+  readonly message: string
+  readonly observedGeneration?: number
+  readonly lastTransitionTime?: string
 }
 
 /** A Gateway's settings for validating client certificates. */

@@ -76,9 +76,26 @@ export function compareRequests(
       oldWorkloadPorts: () => portsOfWorkloads(before.input),
       mayBeServedElsewhere: createServedElsewhereCheck(sides, hostRequests.requests[0]?.host ?? ''),
     }
-    return uniqueByJsonKey(classifyHost(hostRequests, evaluators, context), dedupKeyOf)
+    const ofHost = classifyHost(hostRequests, evaluators, context).filter((one) => !isRefusedPreflight(one))
+    return uniqueByJsonKey(ofHost, dedupKeyOf)
   })
   return { findings, matchedRuleIds: ruleIds }
+}
+
+/**
+ * Reports whether a finding is only about who answers a preflight from an origin that neither side allows. An Ingress
+ * forwards it, and a route answers 204. A browser sends no request after either.
+ */
+function isRefusedPreflight(requestFinding: RequestFinding): boolean {
+  const answers = [requestFinding.oldAnswer, requestFinding.newAnswer]
+  const allowsOrigin = ({ details = {} }: AccessAnswer): boolean =>
+    'response header access-control-allow-methods' in details
+  return (
+    isPreflight(requestFinding) &&
+    answers.some(({ rule, status }) => rule?.isGatewayApiRoute && status === 204) &&
+    answers.some(({ rule, outcome }) => !rule?.isGatewayApiRoute && outcome === 'admitted') &&
+    !answers.some(allowsOrigin)
+  )
 }
 
 /** Returns the tests for which hosts get sample requests (`isHostAffected`), and which nginx servers are simulated. */

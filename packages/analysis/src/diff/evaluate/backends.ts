@@ -1,7 +1,7 @@
 // Resolves Service references to the workloads and ports behind them, so that `diff` can detect that a rule now reaches
 // different Pods.
 
-import { keyOf, type ObjectRef } from '@kubewire/kube-model'
+import { type ClusterSnapshot, keyOf, type ObjectRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Input } from '../../input/input.ts'
 import { declaredPorts } from '../../input/pod-ports.ts'
@@ -10,16 +10,18 @@ import type { ReachedBackend } from './answer.ts'
 
 /**
  * Resolves the Service and port that an Ingress or route rule refers to. `portRef` is the number or name of a Service
- * port or, as in ingress-nginx, its targetPort.
+ * port or, as in ingress-nginx, its targetPort. The last argument may add the Services that a side borrows.
  */
 export function resolveReachedBackend(
   input: Input,
   { name, namespace = 'default' }: Omit<ObjectRef, 'kind'>,
   portRef: string | number | undefined,
   protocol = 'TCP',
+  { services }: Pick<ClusterSnapshot, 'services'> = input.snapshot,
 ): ReachedBackend {
   const key = keyOf({ metadata: { name, namespace } })
-  const { ports = [], externalName } = input.snapshot.services.get(name, namespace)?.spec ?? {}
+  const { ports = [] } = input.snapshot.services.get(name, namespace)?.spec ?? {}
+  const externalName = services.get(name, namespace)?.spec?.externalName
   const portText = String(portRef)
   const servicePort =
     ports.find((one) => String(one.port) === portText || one.name === portText) ??

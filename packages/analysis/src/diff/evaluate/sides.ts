@@ -4,7 +4,7 @@
 
 import { type Ingress, type KubeObject, printRef } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
-import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
+import { appliedObjects, classOf, podTemplateOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
@@ -72,7 +72,9 @@ export function prepareDiffSides(
   const assumedObjects = [...assumedServices(inputs), ...buildAssumedSecrets(inputs)]
 
   const assumedFor = (input: Input): readonly KubeObject[] =>
-    isMigration ? [...assumedObjects, ...borrowedObjects(input, inputs)] : assumedObjects
+    isMigration || (input === inputs[1] && hasOnlyMovedRules(inputs))
+      ? [...assumedObjects, ...borrowedObjects(input, inputs)]
+      : assumedObjects
 
   // All Ingresses without a class count as served in a migration, or if one of them has ingress-nginx annotations.
   const servesIngressesWithoutClass = isMigration || ingresses.some(isClasslessNginxIngress)
@@ -86,6 +88,16 @@ export function prepareDiffSides(
     buildDiffSide(inputs[0], assumedFor(inputs[0]), flags, assumesSnippets),
     buildDiffSide(inputs[1], assumedFor(inputs[1]), flags, assumesSnippets),
   ]
+}
+
+/** Reports whether the new side replaces some Ingresses by routes, and leaves out the Services and workloads. */
+function hasOnlyMovedRules([before, after]: readonly [Input, Input]): boolean {
+  const addsKind = (kind: RegExp, input: Input, other: Input): boolean => {
+    const known = new Set(other.objects.map(printObjectRef))
+    return input.objects.some((one) => kind.test(one.kind ?? '') && !known.has(printObjectRef(one)))
+  }
+  const hasApplications = after.snapshot.services.size > 0 || after.objects.some((one) => podTemplateOf(one))
+  return !hasApplications && addsKind(/^(?:HTTP|GRPC)Route$/, after, before) && addsKind(/^Ingress$/, before, after)
 }
 
 /** Returns the supporting objects of both sides. A side that installs a controller borrows no other, nor its ConfigMap. */

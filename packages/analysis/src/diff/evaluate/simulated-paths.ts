@@ -151,7 +151,10 @@ function backendAnswer(
   backend: Backend,
 ): AccessAnswer {
   const path = outcome.kind === 'proxy' ? outcome.path : undefined
-  const reached = { ...resolveReachedBackend(input, service, comparablePort(snapshot, service, backend)), path }
+  const reached = {
+    ...resolveReachedBackend(input, service, comparablePort(snapshot, service, backend), 'TCP', snapshot),
+    path,
+  }
   const upstream = printBackend(reached)
   const text = outcome.kind === 'proxy' ? printOutcome({ ...outcome, upstream }) : `passes TLS through to ${upstream}`
   return { outcome: 'admitted', text, backends: [reached] }

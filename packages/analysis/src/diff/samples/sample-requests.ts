@@ -67,10 +67,12 @@ export function buildHostRequests(
 
 /** Returns the values of the Host header to send for a hostname, which may be a wildcard. */
 function exampleHosts(hostname: string): readonly string[] {
-  if (hostname === anyHostname) return ['unknown.invalid']
-  // A wildcard is sampled with one label and with two, because it matches one label in an Ingress and several in a
-  // route.
-  return [...new Set(['any', 'deep.any'].map((labels) => hostname.replace(/^\*/, labels)))]
+  return hostname === anyHostname ? ['unknown.invalid'] : wildcardExamples(hostname)
+}
+
+/** Replaces a wildcard by one label and by two, because it matches one label in an Ingress and several in a route. */
+function wildcardExamples(pattern: string): readonly string[] {
+  return [...new Set(['any', 'deep.any'].map((labels) => pattern.replace('*', labels)))]
 }
 
 /**
@@ -122,7 +124,7 @@ export const unknownOrigin = 'https://unknown.invalid'
 export function corsConditions(cors: unknown): readonly RequestConditions[] {
   if (cors === undefined) return []
   const origins = JSON.stringify(cors).match(/https?:\/\/[\w.*:-]+/g) ?? []
-  return [...origins.map((one) => one.replace('*', 'any')), unknownOrigin].flatMap((origin) => [
+  return [...origins.flatMap(wildcardExamples), unknownOrigin].flatMap((origin) => [
     { headers: { origin } },
     { method: 'OPTIONS', headers: { origin, 'access-control-request-method': 'GET' } },
   ])

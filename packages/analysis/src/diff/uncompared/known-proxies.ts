@@ -1,10 +1,11 @@
 // Recognizes proxies, tunnels, meshes and network plugins, and extracts their configuration. It can expose or protect
 // other workloads, so `diff` flags changes to it.
 
-import type { ConfigMap, KubeObject, Pod } from '@kubewire/kube-model'
+import { type ConfigMap, type KubeObject, type Pod, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printObjectRef } from '../../input/environments.ts'
+import { settingRefsOf } from '../../input/settings-references.ts'
 import { valuesAt } from '../../input/values-at.ts'
 import { comparableContentOf, type NamedContent } from './not-modelled.ts'
 
@@ -69,7 +70,11 @@ function proxyConfigMapsOf(workload: KubeObject): readonly string[] {
 export function createProxyConfigMapFilter(objects: readonly KubeObject[]): (configMap: ConfigMap) => boolean {
   // Every Pod of a running cluster mounts the API server's CA.
   const used = new Set(objects.flatMap(proxyConfigMapsOf).filter((name) => !name.endsWith('/kube-root-ca.crt')))
-  return (configMap) => used.has(nameWithoutKustomizeHash(configMap)) || looksLikeProxyConfig(configMap)
+  // The settings of Gateways and routes are compared key by key instead.
+  const ofGatewayApi = new Set(objects.flatMap(settingRefsOf).map(printRef))
+  return (configMap) =>
+    used.has(nameWithoutKustomizeHash(configMap)) ||
+    (!ofGatewayApi.has(printObjectRef(configMap)) && looksLikeProxyConfig(configMap))
 }
 
 function looksLikeProxyConfig({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {

@@ -191,12 +191,11 @@ function findGatewayPods(
  * it or its TLS, TCP and UDP routes, and those that it requests from a load balancer.
  */
 function addressesOf(gateway: Gateway | undefined, routes: readonly ResolvedRoute[]): readonly string[] {
-  const { status } = (gateway ?? {}) as { readonly status?: { readonly addresses?: readonly { value?: string }[] } }
   const infrastructure = gateway?.spec?.infrastructure
   const streamRoutes = routes.filter(({ ref }) => isStreamRouteKind(ref.kind))
   const annotated = [gateway?.metadata, infrastructure, ...streamRoutes.map(({ object }) => object.metadata)]
   return [
-    ...[...(status?.addresses ?? []), ...(gateway?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
+    ...[...(gateway?.status?.addresses ?? []), ...(gateway?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
     ...annotated.flatMap((part) => externalDnsHostnames(part?.annotations)),
     ...requestedAddresses(infrastructure?.annotations),
   ]

@@ -2,7 +2,7 @@
 // Service cannot be reached. nginx then returns 500 for every request.
 
 import { type ClusterSnapshot, type KubeObject, sortedObjects } from '@kubewire/kube-model'
-import { configMapsAt, extensionRefsOf, parametersRefsOf } from '../../input/settings-references.ts'
+import { configMapsAt, settingRefsOf } from '../../input/settings-references.ts'
 import { describeAuthError, resolveAuthService, runsIngressNginx } from '../../layers/external-auth.ts'
 import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
@@ -63,12 +63,7 @@ function authUrlsIn(snapshot: ClusterSnapshot): readonly { object: KubeObject; p
   const [namespace, name = ''] = (nginxModelOf(snapshot).options.configMap ?? '').split('/')
   const configMap = snapshot.configMaps.get(name, namespace)
   const { gateways = [], routes = [] } = nginxModelOf(snapshot).gateway?.resolution ?? {}
-  const settingRefs = [
-    ...gateways.flatMap(({ object }) => parametersRefsOf(object)),
-    ...routes.flatMap(({ ref, object }) =>
-      (object.spec?.rules ?? []).flatMap((rule) => extensionRefsOf(rule, ref.namespace)),
-    ),
-  ]
+  const settingRefs = [...gateways, ...routes].flatMap(({ object }) => settingRefsOf(object))
   return [
     ...[...new Set(configMapsAt(snapshot, settingRefs))].map((object) => ({
       object,

@@ -1,7 +1,7 @@
 // Warnings for `ingress explain` where a running controller may answer differently from the simulation.
 
 import { type Explanation, refOf } from '@kubewire/kube-model'
-import type { Condition, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import type { GatewaySnapshot, StatusCondition } from '@kubewire/kube-model/gateway'
 import { isInspected, type Model, type Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 
@@ -9,7 +9,7 @@ import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 interface ListenerOwner {
   readonly metadata?: object
   readonly status?: {
-    readonly listeners?: readonly { readonly name: string; readonly conditions?: readonly Condition[] }[]
+    readonly listeners?: readonly { readonly name: string; readonly conditions?: readonly StatusCondition[] }[]
   }
 }
 

@@ -15,7 +15,7 @@ import {
   type Service,
   serviceNameLabel,
 } from '@kubewire/kube-model'
-import { type GatewayRoute, type Gateway as GatewayWithoutStatus, gatewayGroup } from '@kubewire/kube-model/gateway'
+import { type Gateway, type GatewayRoute, gatewayGroup } from '@kubewire/kube-model/gateway'
 import type { PluginCluster } from '../../extension/plugin-cluster.ts'
 import { type GatewayConfig, routeKinds } from './gateway-config.ts'
 import { ignoreLabel, serviceHostnames, usesEndpoints } from './gateway-objects.ts'
@@ -32,10 +32,6 @@ export interface HostnameTarget {
 export type HostnameSource = (hostname: string) => readonly HostnameTarget[]
 
 type CreateSource = (cluster: PluginCluster, config: GatewayConfig, kind: string) => HostnameSource
-
-interface Gateway extends GatewayWithoutStatus {
-  readonly status?: { readonly addresses?: readonly { readonly type?: string; readonly value?: string }[] }
-}
 
 /** The DNSEndpoint custom resource of external-dns, which lists DNS records directly. */
 interface DnsEndpoint extends KubeObject {
