@@ -87,6 +87,9 @@ function finishDiagnosis(context: ExplainContext, { from, to }: Question, hops: 
   return buildDiagnosis(context, `${from || 'a client outside'} → ${to}`, accountForUnreadInput(context.cluster, hops))
 }
 
+/** Further environments are followed only while all agree. */
+const maxEnvironments = 20
+
 /**
  * Follows the connection in each environment that defines its objects, and combines the hops. `context` covers the
  * whole input. `decidingContext` covers the environment that the returned hops come from, or the whole input if they
@@ -107,6 +110,12 @@ async function followInEachEnvironment(
   const firstHops = await followConnection(context, question)
   const environmentRuns: { readonly context: ExplainContext; readonly hops: readonly Hop[] }[] = []
   for (const input of splitIntoEnvironments(context, firstHops, hostHeader ?? host)) {
+    // No further environment can decide a verdict on which two differ.
+    if (
+      environmentRuns.length >= maxEnvironments &&
+      new Set(environmentRuns.map(({ hops }) => verdictOf(hops))).size > 1
+    )
+      break
     const environmentContext = {
       ...createExplainContext(input, options, question),
       // These are shared, so that the notes of all environments end up in one diagnosis.

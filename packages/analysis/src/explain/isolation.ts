@@ -23,7 +23,7 @@ import {
 import { runPlan } from '../engine/hops.ts'
 import { type EntryPoint, nextStep, type StepPlan } from '../engine/plan.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
-import { addressOfEntryPoint } from '../engine/service/named-service-step.ts'
+import { addressOfEntryPoint } from '../engine/service/service-addresses.ts'
 import { buildWebRequest } from '../engine/web/controller-service.ts'
 import { buildEntryPoints, nextRouteStep } from '../engine/web/entry-points.ts'
 import { type FollowedPath, followPublishedHost } from '../engine/web/publications.ts'

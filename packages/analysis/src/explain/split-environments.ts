@@ -13,10 +13,8 @@ import {
 } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 
-const maxEnvironments = 20
-
 /**
- * Returns the inputs of up to `maxEnvironments` environments if several directories define an object on the path or for
+ * Returns the input of each environment if several directories define an object on the path or for
  * the host. Otherwise returns an empty list.
  */
 export function splitIntoEnvironments(
@@ -62,5 +60,5 @@ function chooseDirectories(
 ): ReturnType<typeof directoriesDefining> {
   const onePerCluster = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
   const directoriesWithHost = definingDirectories.filter(({ objects }) => objects.some(namesHost))
-  return (directoriesWithHost.length > 0 ? directoriesWithHost : onePerCluster).slice(0, maxEnvironments)
+  return directoriesWithHost.length > 0 ? directoriesWithHost : onePerCluster
 }

@@ -36,13 +36,13 @@ export function settingRefsOf(original: KubeObject): readonly ObjectRef[] {
 
 /** Returns those of the ConfigMaps that are in the input. */
 export function configMapsAt({ configMaps }: GatewaySnapshot, refs: readonly ObjectRef[]): readonly ConfigMap[] {
-  return refs.flatMap(({ name, namespace }) => configMaps.get(name, namespace) ?? [])
+  return refs.flatMap(({ kind, name, namespace }) => (kind === 'ConfigMap' && configMaps.get(name, namespace)) || [])
 }
 
 /** The keys whose value names an object, with its kind. */
 const referenceKeys = { 'auth-secret': 'Secret', 'auth-proxy-set-headers': 'ConfigMap' }
 
-/** Returns the first of these ConfigMaps and Secrets, or of the objects that their keys name, that the input lacks. */
+/** Returns the first of these ConfigMaps, Secrets and Services, or of the objects that their keys name, that the input lacks. */
 export function findMissingReference(snapshot: GatewaySnapshot, refs: readonly ObjectRef[]): ObjectRef | undefined {
   const named = configMapsAt(snapshot, refs).flatMap(({ metadata, data = {} }) =>
     Object.entries(referenceKeys).flatMap(([key, kind]) => {
@@ -50,9 +50,9 @@ export function findMissingReference(snapshot: GatewaySnapshot, refs: readonly O
       return name ? { kind, namespace, name } : []
     }),
   )
-  return [...refs, ...named].find(
-    ({ kind, name, namespace }) => !(kind === 'Secret' ? snapshot.secrets : snapshot.configMaps).get(name, namespace),
-  )
+  const indexOf = (kind: string) =>
+    ({ Secret: snapshot.secrets, Service: snapshot.services })[kind] ?? snapshot.configMaps
+  return [...refs, ...named].find(({ kind, name, namespace }) => !indexOf(kind).get(name, namespace))
 }
 
 /** Returns the CAs of a Gateway or BackendTLSPolicy. */

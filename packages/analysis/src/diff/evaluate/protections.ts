@@ -108,13 +108,16 @@ export function backendTlsGuards({ outcome, server, location }: Trace): readonly
  * Returns a guard for preserving the client's address, without which source ranges do not work.
  *
  * @param snatServices - the Services in front of nginx that replace the client's address with a node's
+ * @param behindHeader - those that do so only for a request without a trusted forwarding header
  */
-export function clientAddressGuard(snatServices: readonly Service[]): Guard {
+export function clientAddressGuard(snatServices: readonly Service[], behindHeader: readonly Service[]): Guard {
+  const services = [...snatServices, ...behindHeader]
   const text =
-    snatServices.length === 0
+    services.length === 0
       ? "the source ranges see the client's address"
-      : `the source ranges see a node's address, behind Service ${snatServices.map(keyOf).join(' and ')}`
-  return { name: 'client address', permissiveness: snatServices.length, text, isImplicit: true }
+      : `the source ranges see a node's address, behind Service ${services.map(keyOf).join(' and ')}`
+  const permissiveness = snatServices.length + (behindHeader.length > 0 ? 0.5 : 0)
+  return { name: 'client address', permissiveness, text, isImplicit: true }
 }
 
 /**

@@ -12,7 +12,11 @@ import { type Backend, defaultBackendName, type Model, printOutcome, type Trace 
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import type { ControllerSimulation, RequestBranch } from '@kubewire/nginx-gen/internal'
 import { extractAccessControls } from '../../engine/access/auth-requirements.ts'
-import { servicesExposingNginx, servicesWithSnat } from '../../engine/clients/client-address.ts'
+import {
+  servicesExposingNginx,
+  servicesWithSnat,
+  servicesWithSnatBehindHeader,
+} from '../../engine/clients/client-address.ts'
 import { hasInternalLoadBalancer } from '../../input/access.ts'
 import type { AccessPath } from './access-path.ts'
 import type { AccessAnswer, Guard } from './answer.ts'
@@ -139,7 +143,12 @@ function branchGuards(
   // Other implementations do not set the client certificate headers.
   if (!isForeignGateway) guards.push(...certificateHeaderGuards(trace, certificateMode))
   if (hasSourceRanges(protections) && frontingServices.length > 0)
-    guards.push(clientAddressGuard(servicesWithSnat(frontingServices, model)))
+    guards.push(
+      clientAddressGuard(
+        servicesWithSnat(frontingServices, model),
+        servicesWithSnatBehindHeader(frontingServices, model),
+      ),
+    )
   return guards
 }
 

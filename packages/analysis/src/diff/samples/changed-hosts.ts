@@ -4,8 +4,9 @@
 import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
-import { servicesExposingNginx, servicesWithSnat } from '../../engine/clients/client-address.ts'
+import { servicesExposingNginx } from '../../engine/clients/client-address.ts'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
+import { replacesClientAddress } from '../../input/access.ts'
 import type { Input } from '../../input/input.ts'
 import { sampleHostnameOf } from './ingress-samples.ts'
 import { workloadIndexOf, workloadPortsOf } from './workloads.ts'
@@ -53,7 +54,7 @@ function globalState(input: Input, model: Model): unknown {
   // Omit `keyMatches`, because it is a function.
   const { keyMatches: _keyMatches, gateway: _gateway, configMap: _configMap, ...flags } = model.options
   const values = Object.entries(model.settings).filter(([key]) => accessConfigMapKeys.includes(key))
-  const snatServices = servicesWithSnat(servicesExposingNginx(input, model), model)
+  const snatServices = servicesExposingNginx(input, model).filter(replacesClientAddress)
   return [flags, values, snatServices.length, model.servers.filter(mayMatchAnyHost).map(({ aliases }) => aliases)]
 }
 

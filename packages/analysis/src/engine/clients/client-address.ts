@@ -55,6 +55,12 @@ export function servicesWithSnat(services: readonly Service[], { settings }: Mod
   return services.filter(replacesClientAddress)
 }
 
+/** Returns the Services behind which nginx sees a node's address, unless a forwarding header replaces it. */
+export function servicesWithSnatBehindHeader(services: readonly Service[], model: Model): readonly Service[] {
+  if (model.settings['use-proxy-protocol'] || servicesWithSnat(services, model).length > 0) return []
+  return services.filter(replacesClientAddress)
+}
+
 /**
  * Returns the warning for a Service from `servicesWithSnat`. It says "may", because some network plugins preserve the
  * client's address.

@@ -5,11 +5,13 @@ import { type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
 import { findObjectWithClosestName, printObjectName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
+import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { parseConnectionEnd } from '../../layers/connection-end.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import type { Hop } from '../hop.ts'
 import type { Question } from '../read-question.ts'
+import { sampleKeepingKinds } from '../sample.ts'
 import { peerAt, peerOf } from './peers.ts'
 
 const kindsByShortName: { readonly [prefix: string]: string } = {
@@ -25,8 +27,8 @@ const kindsByShortName: { readonly [prefix: string]: string } = {
 const fullKinds = [...Object.values(kindsByShortName), 'Job', 'Rollout', 'DeploymentConfig', 'CloneSet']
 
 /**
- * Resolves `from` to clients. For a workload, returns one Pod for each combination of node and labels, at most
- * `maxClients`. Without `from`, the client is an unspecified address outside the cluster. If the Pods may exist outside
+ * Resolves `from` to clients. For a workload, returns one Pod for each combination of node and labels, but
+ * beyond `maxClients` only those that may get another result. Without `from`, the client is an unspecified address outside the cluster. If the Pods may exist outside
  * the input, it returns a hop with the verdict `unknown` instead.
  *
  * @throws ArgumentError if the name is malformed, ambiguous or not in the input
@@ -90,11 +92,26 @@ function impliedNamespace(
   )
 }
 
-/** Returns one client for each combination of node and labels. Adds a note if there are more than `maxClients`. */
+/** Returns one client for each combination of node and labels. Adds a note if it omits any. */
 function distinctClients(context: ExplainContext, pods: readonly KnownPod[], maxClients: number): readonly FlowEnd[] {
   const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
-  if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
-  return [...distinct.values()].slice(0, maxClients).map(peerOf)
+  // Policies go by labels, and a `Local` traffic policy by whether the node has an endpoint.
+  const localServices = [...context.snapshot.services].filter(({ spec }) => spec?.internalTrafficPolicy === 'Local')
+  const nodeSets = localServices.map(
+    (service) =>
+      new Set(
+        endpointSlicesOf(context.snapshot, service).flatMap(({ endpoints = [] }) =>
+          endpoints.map(({ nodeName }) => nodeName),
+        ),
+      ),
+  )
+  const followed = sampleKeepingKinds([...distinct.values()], maxClients, ({ labels, nodeName }) => [
+    labels,
+    nodeSets.map((nodes) => nodes.has(nodeName)),
+  ])
+  if (followed.length < distinct.size)
+    context.notes.add(`only ${followed.length} of ${distinct.size} client Pods are followed; the others are like them`)
+  return followed.map(peerOf)
 }
 
 /**

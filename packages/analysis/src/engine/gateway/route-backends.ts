@@ -1,10 +1,16 @@
 // Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
+import {
+  type GatewaySnapshot,
+  gatewayGroup,
+  type ResolvedRoute,
+  type ResolvedRule,
+  type RouteRule,
+} from '@kubewire/kube-model/gateway'
 import { missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
 import { backendRefsWithWeight } from '../../input/served-routes.ts'
-import { extensionRefsOf, findMissingReference } from '../../input/settings-references.ts'
+import { caRefsOf, extensionRefsOf, findMissingReference } from '../../input/settings-references.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
@@ -38,7 +44,7 @@ export function planRouteBackends(
         origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
         reference,
         target: targets[targetIndex] ?? targets[0],
-        settingRefs: extensionRefsOf({ ...object.spec?.rules?.[index], backendRefs: [reference] }, ref.namespace),
+        settingRefs: settingRefsOfBackend(context, object.spec?.rules?.[index] ?? {}, reference, ref.namespace),
       }),
     ),
   )
@@ -53,6 +59,28 @@ export function planRouteBackends(
   ]
 }
 
+function settingRefsOfBackend(
+  { snapshot }: ExplainContext,
+  rule: RouteRule,
+  reference: RouteBackend['reference'],
+  namespace = '',
+): readonly ObjectRef[] {
+  const authServices = [...(rule.filters ?? []), ...(reference.filters ?? [])].flatMap(({ externalAuth }) => {
+    const { kind = 'Service', name, namespace: authNamespace = namespace } = externalAuth?.backendRef ?? {}
+    return kind === 'Service' && name ? { kind, name, namespace: authNamespace } : []
+  })
+  const policies = [...((snapshot as GatewaySnapshot).backendTlsPolicies ?? [])].filter(
+    ({ metadata, spec }) =>
+      metadata?.namespace === (reference.namespace ?? namespace) &&
+      spec?.targetRefs?.some(({ name }) => name === reference.name),
+  )
+  return [
+    ...extensionRefsOf({ ...rule, backendRefs: [reference] }, namespace),
+    ...authServices,
+    ...policies.flatMap(caRefsOf),
+  ]
+}
+
 /** One entry of a rule's `backendRefs`. */
 interface RouteBackend {
   /** The route, and the path of the entry in it. */
@@ -61,7 +89,7 @@ interface RouteBackend {
   readonly reference: NonNullable<RouteRule['backendRefs']>[number]
   /** The result of resolving the entry. Its `failure` says why it is invalid, if it is. */
   readonly target: ResolvedRule['targets'][number] | undefined
-  /** The ConfigMaps of the ExtensionRef filters that apply to the entry. */
+  /** The objects that the entry's filters and its Service's BackendTLSPolicy need. */
   readonly settingRefs: readonly ObjectRef[]
 }
 

@@ -1,17 +1,20 @@
 // The step of `explain` for a destination that names a Service, such as `svc/shop/web:80`. It finds the Service and
 // port, and chooses the address that the client (`from`) would use.
 
-import { keyOf, parseIp, refOf, type Service } from '@kubewire/kube-model'
+import { keyOf, refOf, type Service } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
-import { listServiceEntryPoints, type ServiceEntryPoint } from '../../input/service-entry-points.ts'
+import { hasInternalLoadBalancer } from '../../input/access.ts'
+import { listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isExternalClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
+import { isExternalClient, isInternetClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { bestByVerdict, verdictOf } from '../hop.ts'
 import { continueAfter, type ServiceCall, type StepInputs, type StepPlan, splitTraffic } from '../plan.ts'
 import { planServiceCall } from '../web/controller-service.ts'
+import { listSideEntries, unlessSideEntryAdmits } from '../web/side-entries.ts'
 import { throughHeadless } from './address-step.ts'
+import { addressOfEntryPoint } from './service-addresses.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
 /**
@@ -67,7 +70,13 @@ export function runNamedServiceStep(
   )
   const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
   if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
-  return entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
+  const plan = entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
+  if (servicePort === undefined || service.spec?.type !== 'LoadBalancer') return plan
+  const connection = { port: servicePort.port, protocol: servicePort.protocol ?? 'TCP', clientIp: from.ip }
+  const nodePorts = listSideEntries(context, [service], connection)
+    .filter(({ address }) => address.via === 'nodePort')
+    .map((entry) => ({ ...entry, plan: planCall(entry.address) }))
+  return unlessSideEntryAdmits(plan, nodePorts, hasInternalLoadBalancer(service) && isInternetClient(context, from))
 }
 
 /** For a headless Service whose `port` and `targetPort` differ, connects to the given one on each endpoint. */
@@ -87,13 +96,6 @@ function planUnmappedPort(
     throughHeadless({ from, to, port, protocol }, service, refOf(service, 'Service'), ip),
   )
   return plans.length > 0 ? [splitTraffic(plans, 'endpoints')] : undefined
-}
-
-/** Returns how a client addresses an entry point. kube-proxy treats an external IP like that of a load balancer. */
-export function addressOfEntryPoint(entryPoint: ServiceEntryPoint): Pick<ServiceCall, 'via' | 'ip'> {
-  return entryPoint.kind === 'externalIP'
-    ? { via: 'loadBalancer', ip: parseIp(entryPoint.address) }
-    : { via: entryPoint.kind }
 }
 
 /** Follows `fallback` unless `plan` reaches its destination, and keeps the more open of the two paths. */

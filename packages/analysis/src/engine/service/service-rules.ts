@@ -28,9 +28,10 @@ import { withField } from '../edit.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
 import type { ServiceCall } from '../plan.ts'
+import { sampleKeepingKinds } from '../sample.ts'
 import { printServiceEndpoints, type ServiceEndpoint } from './service-endpoints.ts'
 
-/** The maximum number of nodes whose rules are simulated for one connection. */
+/** The number of nodes whose rules are simulated for one connection, besides those with other kinds of endpoints. */
 const maxNodes = 20
 
 /** The last part of each placeholder address, such as the 99 of `192.0.2.99` or `2001:db8::99`. */
@@ -112,8 +113,12 @@ function chooseNodes(
       endpoints.every(({ nodeName }) => nodeName !== undefined))
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && isPolicyLocal
-  const endpointNodes = [...new Set(endpoints.map(({ nodeName }) => nodeName))]
-  const furtherNodes = reachesAllEndpointNodes ? endpointNodes.slice(1, maxNodes) : []
+  const byNode = reachesAllEndpointNodes ? [...groupBy(endpoints, ({ nodeName }) => nodeName)] : []
+  const furtherNodes = sampleKeepingKinds(byNode, maxNodes, ([, onNode]) =>
+    onNode.map(({ peer, port }) => [peer.kind === 'pod' && peer.pod.labels, port]),
+  )
+    .slice(1)
+    .map(([name]) => name)
   return { node, isNodeKnown, furtherNodes }
 }
 

@@ -1,4 +1,4 @@
-// A *side entry* is a node port or external IP at which a client can reach a controller past its load balancers. If
+// A *side entry* is a node port or external IP at which a client can reach a Service or controller past its load balancers. If
 // those deny the client and a side entry may not, the denial is undecided.
 
 import { keyOf, refOf, type Service } from '@kubewire/kube-model'
@@ -10,8 +10,7 @@ import { isPrivateIp } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, type EngineHop, type Hop, unknownHop, verdictOf } from '../hop.ts'
 import { continueAfter, type ServiceCall, type StepPlan } from '../plan.ts'
-import { addressOfEntryPoint } from '../service/named-service-step.ts'
-import { findPortByNumber } from '../service/service-addresses.ts'
+import { addressOfEntryPoint, findPortByNumber } from '../service/service-addresses.ts'
 import type { WebRequest } from './web-request.ts'
 
 interface SideEntry {
@@ -23,7 +22,7 @@ interface SideEntry {
 export function listSideEntries(
   { snapshot, ignoresBypasses }: ExplainContext,
   services: readonly Service[],
-  { port, protocol, clientIp }: WebRequest,
+  { port, protocol, clientIp }: Pick<WebRequest, 'port' | 'protocol' | 'clientIp'>,
 ): readonly SideEntry[] {
   if (ignoresBypasses) return []
   // Nodes often have a global IPv6 address that a firewall closes, so only the client's own family counts.

@@ -22,6 +22,7 @@ import {
   type StepPlan,
   splitTraffic,
 } from '../plan.ts'
+import { sampleKeepingKinds } from '../sample.ts'
 import { findPortByNumber } from '../service/service-addresses.ts'
 import { findControllerServices } from './controller-pods.ts'
 import { nextRouteStep } from './entry-points.ts'
@@ -91,8 +92,11 @@ export function runEntryPointStep(
     { kind: 'address' },
     readyPods[0] ? peerOf(readyPods[0]) : { kind: 'unseen', name },
   ]
-  // Follow at most five controller Pods. `undefined` represents a controller that is not in the input.
-  const controllers = readyPods.length === 0 ? [undefined] : readyPods.slice(0, 5)
+  // Follow five controller Pods, and any with other labels. `undefined` represents a controller that is not in the input.
+  const controllers =
+    readyPods.length === 0
+      ? [undefined]
+      : sampleKeepingKinds(readyPods, 5, ({ namespace, labels }) => [namespace, labels])
   return [
     forkAlternatives(
       destinations.map((to) => [nextStep('policy', { flow: { ...flow, to }, directions: ['egress'] })]),
@@ -120,7 +124,8 @@ function entryPointServices(
   return usesControllerService ? findFrontingServices(context, pods, port, protocol) : []
 }
 
-const maxRedirects = 10
+/** Source: the Fetch standard, "HTTP-redirect fetch". */
+const maxRedirects = 20
 
 /**
  * Routes a request that has reached the controller. Follows redirects to the same host, and reports a redirect loop.
@@ -135,7 +140,7 @@ export function runRouteStep(context: ExplainContext, step: StepInputs['route'])
   context.notes.add('redirects within the host are followed')
   const requestKeyOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
   const requestKeys = [...visitedRequestKeys, requestKeyOf(request)]
-  if (requestKeys.length < maxRedirects && !requestKeys.includes(requestKeyOf(redirected)))
+  if (requestKeys.length <= maxRedirects && !requestKeys.includes(requestKeyOf(redirected)))
     return [...plan, nextStep('route', { ...step, request: redirected, visitedRequestKeys: requestKeys })]
   const fix = 'exclude the target from the redirect'
   return [
