@@ -2,21 +2,25 @@
 
 import { diff, explain, readManifests } from '@kubewire/analysis'
 import { describe, expect, it } from 'vitest'
-import { app, node, object, pod, policy, service, withMetadata } from '../../packages/analysis/src/fixtures/objects.ts'
 import { application, controller, ingressWith, routeWith } from './closed/objects.ts'
+import { object, policy } from './referee-cluster.ts'
 
 const verdictOf = async (objects, question, options = {}) => (await explain(objects.flat(), question, options)).verdict
+const node = (name, address) =>
+  object('v1 Node', undefined, name, { status: { addresses: [{ type: 'InternalIP', address }] } })
+const [web, webService] = application('web')
+const exposedWith = (spec) => ({ ...webService, spec: { ...webService.spec, type: 'LoadBalancer', ...spec } })
 const numbers = (length) => Array.from({ length }, (_, at) => at)
 const nodes = numbers(25).map((at) => node(`n${at}`, `192.168.0.${at + 1}`))
 /** 25 Pods on different nodes, of which only the last may have the label `open`. */
-const podsOf = (name, hasOpenPod, metadata = {}) =>
-  numbers(25).map((at) =>
-    pod(`${name}-${at + 10}`, `10.244.${at}.${name.length}`, {
-      labels: { app: name, ...(hasOpenPod && at === 24 && { open: 'yes' }) },
-      spec: { nodeName: `n${at}` },
-      metadata,
-    }),
-  )
+const podsOf = (name, hasOpenPod) =>
+  numbers(25).map((at) => {
+    const labels = { app: name, ...(hasOpenPod && at === 24 && { open: 'yes' }) }
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: '1', controller: true }]
+    const spec = { nodeName: `n${at}`, containers: [{ name: 'main', image: 'main' }] }
+    const status = { phase: 'Running', podIP: `10.244.${at}.1`, conditions: [{ type: 'Ready', status: 'True' }] }
+    return object('v1 Pod', 'shop', `${name}-${at + 10}`, { spec, status }, { labels, ownerReferences })
+  })
 const open = { matchLabels: { open: 'yes' } }
 
 describe.each([
@@ -24,18 +28,16 @@ describe.each([
   [false, 'fails'],
 ])('with an admitted Pod (%s) beyond the limit', (hasOpenPod, verdict) => {
   it(`of clients, the verdict is ${verdict}`, async () => {
-    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'agent', uid: '1', controller: true }]
-    const admitting = policy('web', 'web', { ingress: [{ from: [{ podSelector: open }] }] })
-    const objects = [nodes, podsOf('agent', hasOpenPod, { ownerReferences }), app('web'), admitting]
-    expect(await verdictOf(objects, { from: 'sts/agent', to: 'svc/web:80' })).toBe(verdict)
+    const admitting = policy('shop/web', 'web', { ingress: [{ from: [{ podSelector: open }] }] })
+    const objects = [nodes, podsOf('agent', hasOpenPod), application('web'), admitting]
+    expect(await verdictOf(objects, { from: 'sts/shop/agent', to: 'svc/shop/web:80' })).toBe(verdict)
   })
 
   it(`of nodes, the verdict is ${verdict}`, async () => {
-    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: '1', controller: true }]
-    const policies = [policy('deny', ''), policy('allow', '', { podSelector: open, ingress: [{}] })]
-    const exposed = service('web', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' })
-    const objects = [nodes, podsOf('web', hasOpenPod, { ownerReferences }), exposed, policies]
-    expect(await verdictOf(objects, { from: '203.0.113.9', to: 'svc/web:80' })).toBe(verdict)
+    const policies = [policy('shop/deny', ''), policy('shop/allow', '', { podSelector: open, ingress: [{}] })]
+    const exposed = exposedWith({ externalTrafficPolicy: 'Local' })
+    const objects = [nodes, podsOf('web', hasOpenPod), exposed, policies]
+    expect(await verdictOf(objects, { from: '203.0.113.9', to: 'svc/shop/web:80' })).toBe(verdict)
   })
 })
 
@@ -60,7 +62,7 @@ it.each([
   const redirects = numbers(length).map((at) => {
     const ingress = ingressWith('web', { 'temporal-redirect': `http://web.test/step-${at + 1}` })
     ingress.spec.rules[0].http.paths[0].path = `/step-${at}`
-    return withMetadata(ingress, { name: `step-${at}` })
+    return { ...ingress, metadata: { ...ingress.metadata, name: `step-${at}` } }
   })
   expect(
     await verdictOf([application('web'), ingressWith('web', {}), redirects], { to: 'http://web.test/step-0' }),
@@ -71,8 +73,8 @@ it.each([
   ['198.51.100.1', 'unknown'],
   ['192.168.0.1', 'fails'],
 ])("goes by a Node at %s for the node port behind a Service's source ranges", async (address, verdict) => {
-  const exposed = service('web', { type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8'] })
-  expect(await verdictOf([app('web'), exposed, node('one', address)], { from: '203.0.113.9', to: 'svc/web:80' })).toBe(
+  const exposed = exposedWith({ loadBalancerSourceRanges: ['10.0.0.0/8'] })
+  expect(await verdictOf([web, exposed, node('one', address)], { from: '203.0.113.9', to: 'svc/shop/web:80' })).toBe(
     verdict,
   )
 })
@@ -80,9 +82,11 @@ it.each([
 describe('a route whose backend needs an object that the files lack', () => {
   const [gateway, route] = routeWith('web', {})
   const filters = [{ type: 'ExternalAuth', externalAuth: { protocol: 'HTTP', backendRef: { name: 'sso', port: 80 } } }]
-  const tlsPolicy = object('gateway.networking.k8s.io/v1 BackendTLSPolicy', 'shop/web', {
-    targetRefs: [{ group: '', kind: 'Service', name: 'web' }],
-    validation: { hostname: 'web.test', caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
+  const tlsPolicy = object('gateway.networking.k8s.io/v1 BackendTLSPolicy', 'shop', 'web', {
+    spec: {
+      targetRefs: [{ group: '', kind: 'Service', name: 'web' }],
+      validation: { hostname: 'web.test', caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
+    },
   })
   it.each([
     ['the CA of a BackendTLSPolicy', [route, tlsPolicy]],

@@ -11,7 +11,7 @@ import { application, controller, ingressClass, ingressWith, passwords, routeWit
 /** The client, node and Pod network of `kubewire up`. */
 export const client = '192.0.2.99'
 export const nodeAddress = '192.0.2.11'
-export const podCidr = '10.244.0.0/16'
+const podCidr = '10.244.0.0/16'
 /** The values of X-Forwarded-For that the client tries. Each list has one of them. */
 export const forgedAddresses = ['', '10.244.7.7', '192.168.1.1', '198.51.100.7', nodeAddress]
 

@@ -3,11 +3,12 @@
 // finished results (`Hop`), steps still to run (`PendingStep`) and branches (`Fork`); `runPlan` in hops.ts runs it.
 // A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
-import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
+import { type Ip, type ObjectRef, parseIp, type Service } from '@kubewire/kube-model'
 import type { InferredController } from '../cluster/controllers.ts'
 import type { Doubt } from '../cluster/doubt.ts'
 import type { LoadBalancerScope } from '../input/access.ts'
 import type { KnownPod } from '../input/known-pods.ts'
+import type { ServiceEntryPoint } from '../input/service-entry-points.ts'
 import type { Direction, Flow, FlowEnd } from '../policy/network-policy.ts'
 import { combineAlternatives, combineTrafficShares } from './combine-paths.ts'
 import type { SimulatedLookup } from './dns/look-up.ts'
@@ -76,6 +77,13 @@ export interface ServiceCall {
   readonly node?: string
   /** What the endpoint does with the connection. Absent if the path ends at the endpoint. */
   readonly endpointRole?: EndpointRole
+}
+
+/** Returns how a client addresses an entry point. kube-proxy treats an external IP like that of a load balancer. */
+export function addressOfEntryPoint(entryPoint: ServiceEntryPoint): Pick<ServiceCall, 'via' | 'ip'> {
+  return entryPoint.kind === 'externalIP'
+    ? { via: 'loadBalancer', ip: parseIp(entryPoint.address) }
+    : { via: entryPoint.kind }
 }
 
 /** The role of a Service's endpoints in a path: DNS server, known controller, or possible controller. */

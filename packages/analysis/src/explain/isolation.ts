@@ -21,9 +21,8 @@ import {
   weakenHop,
 } from '../engine/hop.ts'
 import { runPlan } from '../engine/hops.ts'
-import { type EntryPoint, nextStep, type StepPlan } from '../engine/plan.ts'
+import { addressOfEntryPoint, type EntryPoint, nextStep, type StepPlan } from '../engine/plan.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
-import { addressOfEntryPoint } from '../engine/service/service-addresses.ts'
 import { buildWebRequest } from '../engine/web/controller-service.ts'
 import { buildEntryPoints, nextRouteStep } from '../engine/web/entry-points.ts'
 import { type FollowedPath, followPublishedHost } from '../engine/web/publications.ts'

@@ -10,11 +10,17 @@ import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isExternalClient, isInternetClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { bestByVerdict, verdictOf } from '../hop.ts'
-import { continueAfter, type ServiceCall, type StepInputs, type StepPlan, splitTraffic } from '../plan.ts'
+import {
+  addressOfEntryPoint,
+  continueAfter,
+  type ServiceCall,
+  type StepInputs,
+  type StepPlan,
+  splitTraffic,
+} from '../plan.ts'
 import { planServiceCall } from '../web/controller-service.ts'
 import { listSideEntries, unlessSideEntryAdmits } from '../web/side-entries.ts'
 import { throughHeadless } from './address-step.ts'
-import { addressOfEntryPoint } from './service-addresses.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
 /**

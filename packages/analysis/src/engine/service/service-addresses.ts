@@ -1,10 +1,9 @@
 // Looks up the addresses, host names and ports at which a Service is reachable, for the steps of `explain`.
 
-import { parseIp, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
-import { isExposedService, type ServiceEntryPoint } from '../../input/service-entry-points.ts'
+import { type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
+import { isExposedService } from '../../input/service-entry-points.ts'
 import { isPrivateAddress } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import type { ServiceCall } from '../plan.ts'
 
 /**
  * Returns a Service's load balancer addresses and external IPs. Uses `spec.loadBalancerIP` if the status has no
@@ -59,11 +58,4 @@ export function requestedAddresses(annotations: { readonly [key: string]: string
 export function mayBePublic(service: Service): boolean {
   const addresses = [...externalAddresses(service), ...requestedAddresses(service.metadata?.annotations)]
   return isExposedService(service) && (addresses.length === 0 || !addresses.every(isPrivateAddress))
-}
-
-/** Returns how a client addresses an entry point. kube-proxy treats an external IP like that of a load balancer. */
-export function addressOfEntryPoint(entryPoint: ServiceEntryPoint): Pick<ServiceCall, 'via' | 'ip'> {
-  return entryPoint.kind === 'externalIP'
-    ? { via: 'loadBalancer', ip: parseIp(entryPoint.address) }
-    : { via: entryPoint.kind }
 }

@@ -9,8 +9,8 @@ import { isPrivateAddress } from '../clients/client.ts'
 import { isPrivateIp } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, type EngineHop, type Hop, unknownHop, verdictOf } from '../hop.ts'
-import { continueAfter, type ServiceCall, type StepPlan } from '../plan.ts'
-import { addressOfEntryPoint, findPortByNumber } from '../service/service-addresses.ts'
+import { addressOfEntryPoint, continueAfter, type ServiceCall, type StepPlan } from '../plan.ts'
+import { findPortByNumber } from '../service/service-addresses.ts'
 import type { WebRequest } from './web-request.ts'
 
 interface SideEntry {
