@@ -8,7 +8,8 @@ import { backendsOf, bestByVerdict, decidingHop, type EngineHop, type Verdict, v
 
 type Path = readonly EngineHop[]
 
-function withOtherPaths(reported: Path, others: readonly Path[], marks: Partial<EngineHop> = {}): Path {
+/** Keeps the doubts and backends of the `others` with a path. */
+export function withOtherPaths(reported: Path, others: readonly Path[], marks: Partial<EngineHop> = {}): Path {
   const last = reported.at(-1)
   if (last === undefined || others.length === 0) return reported
   return reported.with(-1, { ...marks, ...last, otherPaths: [...(last.otherPaths ?? []), ...others] })

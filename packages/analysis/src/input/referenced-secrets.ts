@@ -67,7 +67,7 @@ const placeholderCaCertificate = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CE
  * Returns placeholders for the password and CA Secrets that are referenced but are in none of the inputs. Without them,
  * an Ingress or route would deny every request.
  */
-export function buildAssumedSecrets(inputs: readonly Input[]): readonly Secret[] {
+export function buildAssumedSecrets(inputs: readonly Pick<Input, 'snapshot'>[]): readonly Secret[] {
   const secrets: Secret[] = []
   const objects = inputs.flatMap(({ snapshot }): readonly (Ingress | ConfigMap)[] => [
     ...snapshot.ingresses,

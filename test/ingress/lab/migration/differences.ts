@@ -11,6 +11,11 @@ export const harmless = {
     aspect === 'status' && before === 400 && after === 0,
   'A redirect or 204 instead of 400 or 413': ({ aspect, before, after }) =>
     aspect === 'status' && [400, 413].includes(before) && [204, 301, 302, 307, 308].includes(after),
+  'A preflight from an origin that is not listed': ({ aspect, after, sent, responses }) =>
+    aspect === 'status' &&
+    after === 204 &&
+    sent.headers?.['access-control-request-method'] !== undefined &&
+    responses.every(({ headers }) => headers['access-control-allow-origin'] === undefined),
   'A trailing slash in the HTTPS redirect': ({ aspect, before, after, sent }) =>
     aspect === 'location' && sent.scheme === 'http' && `${before}/` === after,
   'CORS on a URL that redirects to HTTPS': ({ aspect, before, sent, responses: [, after] }) =>

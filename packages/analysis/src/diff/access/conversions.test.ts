@@ -214,9 +214,7 @@ describe('a conversion of CORS', () => {
 
   it('loses nothing for * without credentials, or for a named origin', () => {
     expect(cors({}, { allowOrigins: ['*'] })).toEqual([])
-    expect(cors({ 'cors-allow-origin': origin }, { allowOrigins: [origin], allowCredentials: true })).toMatchObject([
-      { verdict: 'different', before: 'goes to shop/tea as OPTIONS /', after: 'answers 204' },
-    ])
+    expect(cors({ 'cors-allow-origin': origin }, { allowOrigins: [origin], allowCredentials: true })).toEqual([])
   })
 
   it('loses no protection if * becomes a named origin with credentials', () => {

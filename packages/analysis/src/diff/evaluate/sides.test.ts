@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { controllerSettings, secret } from '../../fixtures/changes.ts'
-import { configMap, gateway, ingress, object, route, routeRuleTo, service } from '../../fixtures/objects.ts'
+import { configMap, deployment, gateway, ingress, object, route, routeRuleTo, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
 import { prepareDiffSides } from './sides.ts'
 
@@ -42,7 +42,7 @@ it.each([
 ])('%s the Service that only the old side has', (_, isConversion, ports) => {
   const [, now] = sidesOf(
     [site(), service('tea', { ports: [{ port: 90 }] })],
-    route('x', [routeRuleTo('tea')]),
+    [route('x', [routeRuleTo('tea')]), deployment('other')],
     isConversion,
   )
   expect(portsOf(now)).toEqual(ports)

@@ -136,7 +136,11 @@ describe('conditions', () => {
       site('/', { 'enable-cors': 'true', 'cors-allow-origin': 'http://a.test:81' }),
       preflights('http://a.test:81'),
     ],
-    ['CORS of a route', route('x', [{ ...routeRuleTo('tea'), filters: [cors] }]), preflights('https://any.a.test')],
+    [
+      'CORS of a route',
+      route('x', [{ ...routeRuleTo('tea'), filters: [cors] }]),
+      preflights('https://any.a.test', 'https://deep.any.a.test'),
+    ],
   ])('%s', (_, objects, conditions) => {
     expect(conditionsOf(objects)).toEqual(conditions)
   })

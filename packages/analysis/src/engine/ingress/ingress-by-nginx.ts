@@ -15,6 +15,7 @@ import { findReplacedService, ingressDoubts, substituteDoubts } from '../../clus
 import { explainHttpOutcome } from '../../layers/http-request.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
+import { withOtherPaths } from '../combine-paths.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
 import { continueAfter, nextStep, type RouteResult, type StepPlan, splitTraffic } from '../plan.ts'
@@ -56,7 +57,11 @@ export function routeByNginx(
     if (isScaledToZero && result.substituteDoubt) return [unknownHop('route', result.substituteDoubt)]
     if (verdictOf(hops) !== 'unknown') return hops
     const { plan } = simulateRoute(context, routing, 'assumed')
-    return plan.some((item) => 'verdict' in item && mayDeny(item)) ? plan : hops
+    const withEndpoints = plan.filter((item) => 'verdict' in item)
+    if (withEndpoints.some(mayDeny)) return plan
+    // The missing Pods stay the cause, but `diff` must also see the doubts about the client, as it does for a route.
+    const clientDoubts = withEndpoints.filter(({ needsLogin, ranges }) => needsLogin || ranges)
+    return clientDoubts.length > 0 ? withOtherPaths(hops, [clientDoubts]) : hops
   }
   return { ...result, plan: [continueAfter(result.plan, reconsider)] }
 }

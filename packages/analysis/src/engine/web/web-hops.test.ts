@@ -196,8 +196,10 @@ describe('a redirect', () => {
       },
     ],
   })
-  const chain = (length) =>
-    route('x', [...Array.from({ length }, (_, at) => moved(`/${at}`, `/${at + 1}`)), routeRuleTo('web')])
+  const chain = (length) => [
+    ...Array.from({ length }, (_, at) => route(`x${at}`, [moved(`/${at}`, `/${at + 1}`)])),
+    route('x', [routeRuleTo('web')]),
+  ]
   const tls = { certificateRefs: [{ name: 'tls' }] }
   const listeners = [
     [80, 'HTTP'],
@@ -208,7 +210,7 @@ describe('a redirect', () => {
   const endless = 'fails at route: HTTPRoute x'
 
   itAnswers([...base, gateway('edge', { listeners })], { ...question, to: 'http://shop.test/0' }, [
-    ['within the host is followed', [chain(1)], {}, 'reaches web', { notes: /redirects/ }],
+    ['within the host is followed', chain(1), {}, 'reaches web', { notes: /redirects/ }],
     [
       'to another host is not',
       [route('x', [moved('/0', '/0', { hostname: 'other.test' })])],
@@ -254,8 +256,8 @@ describe('a redirect', () => {
       endless,
       { path: 'route HTTPRoute x > route HTTPRoute x > route HTTPRoute x' },
     ],
-    ['is followed nine times', [chain(9)], {}, 'reaches web'],
-    ['is not followed ten times', [chain(10)], {}, endless],
+    ['is followed 20 times', chain(20), {}, 'reaches web'],
+    ['is not followed 21 times', chain(21), {}, 'fails at route: HTTPRoute x20'],
   ])
 })
 

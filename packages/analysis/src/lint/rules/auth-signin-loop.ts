@@ -2,9 +2,11 @@
 // clients without a session are redirected in a loop. It simulates a request to each path, and then to its sign-in URL.
 // The simulation assumes that every backend has an endpoint.
 
-import { printRef, sortedObjects } from '@kubewire/kube-model'
+import { type ClusterSnapshot, printRef, snapshotOf, sortedObjects } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
+import { translateInput } from '../../input/ingress-input.ts'
+import { buildAssumedSecrets } from '../../input/referenced-secrets.ts'
 import { servedRules } from '../../input/served-routes.ts'
 import { findLoopingSignInUrl } from '../../layers/sign-in-loop.ts'
 import { annotationOf, annotationPath } from '../ingress-annotations.ts'
@@ -53,12 +55,23 @@ spec:
         return finding(ingress, hasAnnotation ? annotationPath('auth-signin') : '', loopMessage(page))
       })
     })
-    return [...ofIngresses, ...routeFindings(model)]
+    return [...ofIngresses, ...routeFindings(withRouteSecrets(snapshot, model))]
   },
 }
 
 const loopMessage = (page: string): string =>
   `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
+
+/** Without its password Secret, a rule has no settings at all, whereas an Ingress keeps its `auth-url`. */
+function withRouteSecrets(snapshot: ClusterSnapshot, model: Model): Model {
+  const assumed = model.gateway?.ports.length ? buildAssumedSecrets([{ snapshot }]) : []
+  if (assumed.length === 0) return model
+  const { secrets } = snapshotOf([...snapshot.secrets, ...assumed])
+  const { gateway, ...completed } = translateInput({ ...snapshot, secrets }, model.options).value
+  const served = new Set(model.gateway?.ports.map((port) => printRef(port.gateway)))
+  const ports = gateway?.ports.filter((port) => served.has(printRef(port.gateway))) ?? []
+  return gateway ? { ...completed, gateway: { ...gateway, ports } } : model
+}
 
 /** Returns at most one finding for each route. */
 function routeFindings(model: Model): readonly LintFinding[] {
