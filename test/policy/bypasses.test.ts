@@ -73,6 +73,11 @@ describe.each([
     expect((await ask([front(), site({ 'denylist-source-range': '203.0.113.0/24' })])).verdict).toBe('unknown')
   })
 
+  it("name the setting although the backend's Pods are not in the files", async () => {
+    const { fix } = await explain([...front(), ...site(office)], { from, to })
+    expect(fix).toMatch(/externalTrafficPolicy: Local/)
+  })
+
   it('decide a request that sets the header itself', async () => {
     const headers = ['X-Forwarded-For: 198.51.100.7']
     expect((await ask([front(local, forwarded), site(office)], { headers })).verdict).toBe('fails')

@@ -17,7 +17,7 @@ import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
 import { withOtherPaths } from '../combine-paths.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { decidingHop, type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
+import { decidingHop, type EngineHop, type Hop, passingHop, unknownHop, verdictOf } from '../hop.ts'
 import { continueAfter, nextStep, type RouteResult, type StepPlan, splitTraffic } from '../plan.ts'
 import { checkTlsSecretExists } from '../web/handshake.ts'
 import { buildIngressBackendRequest, readResponseLimits } from '../web/sent-request.ts'
@@ -66,8 +66,8 @@ export function routeByNginx(
   return { ...result, plan: [continueAfter(result.plan, reconsider)] }
 }
 
-function mayDeny({ verdict, directive }: Hop): boolean {
-  return verdict === 'fails' || directive !== undefined
+function mayDeny({ verdict, directive, isBypassable = false }: EngineHop): boolean {
+  return verdict === 'fails' || directive !== undefined || isBypassable
 }
 
 interface IngressRouting {

@@ -4,6 +4,7 @@
 
 import { type ClusterSnapshot, printRef, snapshotOf, sortedObjects } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
+import { once } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { translateInput } from '../../input/ingress-input.ts'
 import { buildAssumedSecrets } from '../../input/referenced-secrets.ts'
@@ -36,6 +37,7 @@ spec:
 `,
   check: (snapshot) => {
     const model = nginxModelOf(snapshot)
+    const completed = once(() => withAssumedLogins(snapshot, model))
     const ofIngresses = sortedObjects(snapshot.ingresses).flatMap((ingress) => {
       const hasAnnotation = annotationOf(ingress, 'auth-signin') !== undefined
       if (!hasAnnotation && !model.settings['global-auth-signin']) return []
@@ -43,7 +45,7 @@ spec:
       const loopingSignInUrls = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
         (http?.paths ?? []).flatMap(
           ({ path = '/' }) =>
-            findLoopingSignInUrl(withDummyEndpoints(model), {
+            findLoopingSignInUrl(withDummyEndpoints(completed()), {
               scheme: 'https',
               host: host.replace(/^\*/, 'any'),
               path,
@@ -55,22 +57,22 @@ spec:
         return finding(ingress, hasAnnotation ? annotationPath('auth-signin') : '', loopMessage(page))
       })
     })
-    return [...ofIngresses, ...routeFindings(withRouteSecrets(snapshot, model))]
+    return [...ofIngresses, ...(model.gateway?.ports.length ? routeFindings(completed()) : [])]
   },
 }
 
 const loopMessage = (page: string): string =>
   `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
 
-/** Without its password Secret, a rule has no settings at all, whereas an Ingress keeps its `auth-url`. */
-function withRouteSecrets(snapshot: ClusterSnapshot, model: Model): Model {
-  const assumed = model.gateway?.ports.length ? buildAssumedSecrets([{ snapshot }]) : []
+/** Without its password Secret, a path denies every request, which would hide what it does once the Secret exists. */
+function withAssumedLogins(snapshot: ClusterSnapshot, model: Model): Model {
+  const assumed = buildAssumedSecrets([{ snapshot }])
   if (assumed.length === 0) return model
   const { secrets } = snapshotOf([...snapshot.secrets, ...assumed])
   const { gateway, ...completed } = translateInput({ ...snapshot, secrets }, model.options).value
   const served = new Set(model.gateway?.ports.map((port) => printRef(port.gateway)))
   const ports = gateway?.ports.filter((port) => served.has(printRef(port.gateway))) ?? []
-  return gateway ? { ...completed, gateway: { ...gateway, ports } } : model
+  return gateway ? { ...completed, gateway: { ...gateway, ports } } : completed
 }
 
 /** Returns at most one finding for each route. */
