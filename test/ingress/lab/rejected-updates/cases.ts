@@ -125,6 +125,10 @@ export function generateCase(seed) {
   const routingOnly = (version) =>
     versions.with(at, version).map((one) => toIngress({ ...one, protections: [], routing: pathMode(one) }))
   const gains = (list) => list(update).some((item) => !list(before).includes(item))
+  const hasHostCheck = Object.keys(annotationsOf(before)).some((name) =>
+    /^(?:server-snippet|auth-tls-secret)$/.test(name),
+  )
+  const leavesHostCheck = hasHostCheck && update.hosts !== before.hosts
   return {
     cause,
     team,
@@ -145,8 +149,8 @@ export function generateCase(seed) {
       cause !== 'disabled' && gains((version) => version.protections.flatMap(({ hostCheck }) => hostCheck ?? []))
         ? update.hosts
         : [],
-    /** The aliases that stay with the last good version's hosts, although the update drops them. */
-    droppedAliases: before.aliases.filter((alias) => !update.aliases.includes(alias)),
+    /** The aliases that stay with the last good hosts: those that the update drops, or all if it leaves a host's check behind. */
+    stayingAliases: before.aliases.filter((alias) => leavesHostCheck || !update.aliases.includes(alias)),
     /** A denial has the hosts and paths of both versions, which decide whose `app-root` redirects a server's `/`. */
     mayMoveAppRoot: update.hosts !== before.hosts || update.paths !== before.paths,
     /** If the update changes its hosts, a neighbour's alias may move to a server where these paths are closed. */

@@ -81,8 +81,8 @@ function createRouteFinder(objects) {
 /** Returns one line for each violated property, with its first request. */
 export function findViolations(generated, fixed, responses) {
   const { team, addsProtection, losesHostSettings, closedHosts, closedPrefix, mayMoveAppRoot } = generated
-  const isDroppedAlias = ({ host }) =>
-    generated.droppedAliases.some((alias) => [host, host.replace(/^[^.]+/, '*')].includes(alias))
+  const isStayingAlias = ({ host }) =>
+    generated.stayingAliases.some((alias) => [host, host.replace(/^[^.]+/, '*')].includes(alias))
   const [routeBefore, routeAfter] = [generated.routingBefore, generated.routingAfter].map((objects) =>
     createRouteFinder([...fixed, ...objects]),
   )
@@ -115,7 +115,7 @@ export function findViolations(generated, fixed, responses) {
       check(
         'nothing opens',
         routeAfter(request).team !== team ||
-          (isDroppedAlias(request) && meanwhile.answer === before.answer && meanwhile.answer !== team),
+          (isStayingAlias(request) && meanwhile.answer === before.answer && meanwhile.answer !== team),
       )
     if (!addsProtection && !generated.mayAddProtection)
       check('without a new protection, the last good version stays', responses.version === 'last-good')
@@ -125,10 +125,12 @@ export function findViolations(generated, fixed, responses) {
     const route = routeAfter(request)
     if (route.team === undefined || route.team === team || route.team !== routeBefore(request).team) continue
     if (mayMoveAppRoot && request.path === '/' && [before.status, meanwhile.status].includes(302)) continue
+    // A redirect to HTTPS may come before the check.
+    if (before.answer === 'refused' && meanwhile.status === 308) continue
     const hasMoved = route.host !== routeBefore(request).host
     const isOwnPath = generated.pathsOnMovedAliases.some((path) => request.path.startsWith(path))
     if (hasMoved && isOwnPath && meanwhile.status === 503) continue
-    const servers = isDroppedAlias(request) ? [route.host, routeBefore(request).host] : [route.host]
+    const servers = isStayingAlias(request) ? [route.host, routeBefore(request).host] : [route.host]
     const mayClose =
       servers.some((host) => closedHosts.includes(host)) || (closedPrefix && request.path.startsWith(closedPrefix))
     if (mayClose && ['refused', 'healthy'].includes(meanwhile.answer)) continue
