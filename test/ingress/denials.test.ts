@@ -96,12 +96,18 @@ describe('the denial of an update', () => {
   })
 
   it.each([
-    ['stays behind the last good snippet', { 'server-snippet': 'deny all;' }, 403],
-    ['follows the update without such a snippet', {}, 200],
-  ])("has an alias that, after a move to another team's host, %s", async (_, snippet, status) => {
+    ['stays behind the last good snippet', { 'server-snippet': 'deny all;' }, {}, 403],
+    ['follows the update without such a snippet', {}, {}, 200],
+    [
+      'follows an update to regexes, which closes no old path',
+      { 'server-snippet': 'deny all;' },
+      { 'use-regex': 'true' },
+      200,
+    ],
+  ])("has an alias that, after a move to another team's host, %s", async (_, snippet, added, status) => {
     const kept = { 'server-alias': 'old.example.org', ...snippet }
     const others = [ingress('blog', 'site', {}, { host: 'b.example.org' })]
-    const moved = admin({ ...kept, ...allowlist, ...typo }, { host: 'b.example.org' })
+    const moved = admin({ ...kept, ...added, ...allowlist, ...typo }, { host: 'b.example.org' })
     const { statusOf } = await afterUpdates([admin(kept), moved], { others: [neighbour, ...others] })
     expect([statusOf('/', 'old.example.org'), statusOf('/admin', 'old.example.org')]).toEqual([status, 503])
   })

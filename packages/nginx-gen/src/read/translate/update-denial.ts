@@ -49,7 +49,8 @@ export function buildUpdateDenial(
   const texts = new Map(annotationTextsOf(previous, context.options))
   const previousAliases = splitList(texts.get('server-alias') ?? '')
   // An alias stays on the hosts that have the last good host-wide protection, which a new host does not get.
-  const staying = hostProtectionOf(previous, context) === undefined ? [] : previousAliases
+  // It cannot stay if the old paths are open there.
+  const staying = closesOldPaths && hostProtectionOf(previous, context) !== undefined ? previousAliases : []
   const currentAliases = validAliasesOf(current, base, mode).filter((alias) => !staying.includes(alias))
   const aliases = new Set([...previousAliases, ...currentAliases])
   texts.set('server-alias', [...aliases].join())
