@@ -69,6 +69,15 @@ it('lends the Services to routes beside an Ingress that stays, but not to a side
   ).toMatch(/does not exist|500/)
 })
 
+it('lends no deleted ConfigMap between files that never had Services', () => {
+  const settings = configMap('ingress-nginx', 'ingress-nginx-controller', { 'whitelist-source-range': '10.0.0.0/8' })
+  const staying = ingressWith('cart', {})
+  const lossesWith = (...more) =>
+    diff([settings, staying, ingressWith('web', {})], [staying, ...routeWith('web', {}), ...more]).lostProtections
+  expect(lossesWith()).toContainEqual(expect.objectContaining({ subject: 'host cart.test' }))
+  expect(lossesWith(settings)).toEqual([])
+})
+
 it("passes a new timeout in a filter's ConfigMap whose name has ingress, unless no route uses it", () => {
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'web-ingress' } }]
   const side = (used, seconds) => [

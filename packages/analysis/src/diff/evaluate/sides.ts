@@ -97,7 +97,10 @@ function hasOnlyMovedRules([before, after]: readonly [Input, Input]): boolean {
     return input.objects.some((one) => kind.test(one.kind ?? '') && !known.has(printObjectRef(one)))
   }
   const hasApplications = after.snapshot.services.size > 0 || after.objects.some((one) => podTemplateOf(one))
-  return !hasApplications && addsKind(/^(?:HTTP|GRPC)Route$/, after, before) && addsKind(/^Ingress$/, before, after)
+  const leavesOutApplications = before.snapshot.services.size > 0 && !hasApplications
+  return (
+    leavesOutApplications && addsKind(/^(?:HTTP|GRPC)Route$/, after, before) && addsKind(/^Ingress$/, before, after)
+  )
 }
 
 /** Returns the supporting objects of both sides. A side that installs a controller borrows no other, nor its ConfigMap. */
