@@ -1,7 +1,7 @@
 // A move to Gateway API that keeps every behaviour comes clean, and one that widens CORS does not.
 
 import { audit, diff, diffIngress } from '@kubewire/analysis'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { application, configMap, ingressWith, routeWith } from './closed/objects.ts'
 import { object } from './referee-cluster.ts'
 
@@ -76,6 +76,34 @@ it('lends no deleted ConfigMap between files that never had Services', () => {
     diff([settings, staying, ingressWith('web', {})], [staying, ...routeWith('web', {}), ...more]).lostProtections
   expect(lossesWith()).toContainEqual(expect.objectContaining({ subject: 'host cart.test' }))
   expect(lossesWith(settings)).toEqual([])
+})
+
+describe('an unsimulated setting that moves to a route', () => {
+  const login = { 'auth-url': 'https://login.example.org/check' }
+  const keys = { ...login, 'auth-method': 'POST' }
+  const [settings, gateway, route] = routeWith('web', keys)
+  const [rule] = route.spec.rules
+  const plain = {
+    ...rule,
+    filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'plain' } }],
+  }
+  const at = (type, value, one) => ({ ...one, matches: [{ path: { type, value } }] })
+  const [api] = JSON.parse(JSON.stringify([ingressWith('web', login)]).replace('"path":"/"', '"path":"/api"'))
+  const apiIngress = { ...api, metadata: { ...api.metadata, name: 'api' } }
+  it.each([
+    ['passes if it applies to the same paths', [], [rule], false],
+    ['passes if the same path lacks it', [apiIngress], [rule, at('PathPrefix', '/api', plain)], false],
+    ['fails if a new rule lacks it', [], [rule, at('PathPrefix', '/api', plain)], true],
+    ['fails if only an exact path keeps it', [], [at('Exact', '/', rule), plain], true],
+    ['fails if another path gains it', [apiIngress], [rule], true],
+  ])('%s', (_, ingresses, rules, isUncompared) => {
+    const common = [...web, settings, configMap('shop', 'plain', login)]
+    const { uncomparedChanges = [] } = diff(
+      [...common, ingressWith('web', keys), ...ingresses],
+      [...common, gateway, { ...route, spec: { ...route.spec, rules } }],
+    )
+    expect(uncomparedChanges).toEqual(isUncompared ? [expect.stringContaining('auth-method')] : [])
+  })
 })
 
 it("passes a new timeout in a filter's ConfigMap whose name has ingress, unless no route uses it", () => {
