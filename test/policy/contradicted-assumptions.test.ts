@@ -117,3 +117,18 @@ it('reports the policy Cluster as a lost protection also with forwarded headers,
   expect(lossesWith({ 'use-forwarded-headers': 'true', 'proxy-real-ip-cidr': '198.51.100.0/24' })).not.toEqual([])
   expect(lossesWith({ 'use-proxy-protocol': 'true' })).toEqual([])
 })
+
+it("reports that the lists no longer see the client's address once forwarded headers are off", () => {
+  const side = (settings) => [
+    ...application('web'),
+    ingressWith('web', { 'allowlist-source-range': '10.0.0.0/8' }),
+    ...controller('ingress-nginx', { args: [], settings, service: {} }),
+  ]
+  // Accepted changes store these texts.
+  expect(diff(side({ 'use-forwarded-headers': 'true' }), side({})).lostProtections).toMatchObject([
+    {
+      before: "the source ranges see the client's address",
+      after: "the source ranges see a node's address, behind Service ingress-nginx/ingress-nginx-controller",
+    },
+  ])
+})

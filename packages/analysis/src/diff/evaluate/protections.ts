@@ -105,19 +105,24 @@ export function backendTlsGuards({ outcome, server, location }: Trace): readonly
 }
 
 /**
- * Returns a guard for preserving the client's address, without which source ranges do not work.
+ * Returns the guards for preserving the client's address, without which source ranges do not work.
  *
  * @param snatServices - the Services in front of nginx that replace the client's address with a node's
  * @param behindHeader - those that do so only for a request without a trusted forwarding header
  */
-export function clientAddressGuard(snatServices: readonly Service[], behindHeader: readonly Service[]): Guard {
-  const services = [...snatServices, ...behindHeader]
-  const text =
-    services.length === 0
-      ? "the source ranges see the client's address"
-      : `the source ranges see a node's address, behind Service ${services.map(keyOf).join(' and ')}`
-  const permissiveness = snatServices.length + (behindHeader.length > 0 ? 0.5 : 0)
-  return { name: 'client address', permissiveness, text, isImplicit: true }
+export function clientAddressGuards(
+  snatServices: readonly Service[],
+  behindHeader: readonly Service[],
+): readonly Guard[] {
+  const guardOf = (name: string, services: readonly Service[]): Guard => {
+    const text =
+      services.length === 0
+        ? "the source ranges see the client's address"
+        : `the source ranges see a node's address, behind Service ${services.map(keyOf).join(' and ')}`
+    return { name, permissiveness: services.length, text, isImplicit: true }
+  }
+  const guard = guardOf('client address', snatServices)
+  return snatServices.length > 0 ? [guard] : [guard, guardOf('client address without a trusted header', behindHeader)]
 }
 
 /**

@@ -25,7 +25,7 @@ import { unknownPortsLabel } from './assumed-services.ts'
 import { printBackend, resolveReachedBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
 import { movedSettings } from './moved-settings.ts'
-import { buildRequestGuards, certificateHeaderGuards, clientAddressGuard } from './protections.ts'
+import { buildRequestGuards, certificateHeaderGuards, clientAddressGuards } from './protections.ts'
 import { nonDefaultSettings, proxyDetails } from './request-details.ts'
 import { ingressMatchOf, routeMatchOf, type SimulatedRuleMatch, type Simulation } from './rule-match.ts'
 
@@ -144,7 +144,7 @@ function branchGuards(
   if (!isForeignGateway) guards.push(...certificateHeaderGuards(trace, certificateMode))
   if (hasSourceRanges(protections) && frontingServices.length > 0)
     guards.push(
-      clientAddressGuard(
+      ...clientAddressGuards(
         servicesWithSnat(frontingServices, model),
         servicesWithSnatBehindHeader(frontingServices, model),
       ),
