@@ -108,6 +108,16 @@ describe('with too many URLs', () => {
     expect(within(after).notCompared).toEqual([expect.stringContaining('2 more')])
   })
 
+  it('names each broken host of one backend before it follows unchanged URLs', () => {
+    const side = (port) =>
+      toInput([
+        ...sites().objects,
+        ...['x', 'y'].map((name) => ingress(name, [`/ Prefix a ${port}`], {}, { host: `${name}.test` })),
+      ])
+    const { entries } = brokenConnectionEntries([side(80), side(81)], {}, 2)
+    expect(entries.map(({ change }) => change.subject)).toEqual(['host x.test', 'host y.test'])
+  })
+
   it('follows one of the URLs with the same backend', () => {
     const side = (port) => toInput([...app('a'), ingress('a', [`/x Prefix a ${port}`, `/y Prefix a ${port}`])])
     expect(within(side(81), side(80))).toMatchObject({ entries: [{ section: 'cut' }], notCompared: [] })

@@ -101,16 +101,8 @@ function chooseWithinBudget(
   const distinct = uniqueByJsonKey(publications, requestKeyOf)
   const affected = distinct.filter((one) => affectedKeys.has(requestKeyOf(one)))
   const groups = [...groupBy(affected, likenessOf).values()]
-  const others = uniqueByJsonKey(
-    distinct.filter((one) => !affectedKeys.has(requestKeyOf(one))),
-    likenessOf,
-  )
-  // What is left of the budget goes to further members of the groups, so that the report names them too.
-  const ranked = [
-    ...groups.flatMap((group) => group.slice(0, 1)),
-    ...others,
-    ...groups.flatMap((group) => group.slice(1)),
-  ]
+  // What is left of the budget goes to the nearest URLs, so that the report names further members of the groups too.
+  const ranked = [...new Set([...groups.flatMap((group) => group.slice(0, 1)), ...distinct])]
   return { chosen: ranked.slice(0, budget), omittedUrlCount: groups.slice(budget).flat().length }
 }
 
