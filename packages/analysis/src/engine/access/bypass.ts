@@ -1,7 +1,8 @@
 // Finds a way around source ranges that the input shows. nginx may see a node's address instead of the client's, or take
 // the address from a header that the client can send. A denial with such a *bypass* is undecided.
 
-import { groupBy, ipOf, parseIp, printRef } from '@kubewire/kube-model'
+import { ipOf, parseIp, printRef } from '@kubewire/kube-model'
+import { once } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import type { GatewayPort } from '@kubewire/nginx-gen/gateway'
 import type { AddressRules } from '@kubewire/nginx-gen/internal'
@@ -55,15 +56,14 @@ function findBypass({ input }: ExplainContext, request: WebRequest, check: Addre
   const snat = rules.usesProxyProtocol ? undefined : request.snatCause
   const nodeRanges = snat ? possibleNodeRanges(input) : []
   const lists = [...check.lists, ...rules.ranges.map((range) => [range]), trustedProxies]
-  const addresses = distinctAddresses([...lists, nodeRanges])
-  // A Service has IPv4 unless it asks otherwise.
-  const families = [4, request.clientIp?.family]
-  const nodes = addresses.filter((one) => rangesContain(nodeRanges, one) && families.includes(parseIp(one)?.family))
+  const candidates = once(() => candidateAddresses([...lists, nodeRanges]))
   // A question that sets the header is about that one request.
   const isHeaderFree =
     header && !Object.keys(request.headers ?? {}).some((name) => name.toLowerCase() === header.toLowerCase())
   const forgedBy = (peer: string): string | undefined =>
-    isHeaderFree && rangesContain(trustedProxies, peer) ? addresses.find((one) => admits(one, peer)) : undefined
+    isHeaderFree && rangesContain(trustedProxies, peer)
+      ? findAddress(candidates(), lists, (one) => admits(one, peer))
+      : undefined
   const forged = forgedBy(client)
   if (forged !== undefined) {
     const { object, field, fix } = check.trustSetting ?? {
@@ -84,20 +84,37 @@ function findBypass({ input }: ExplainContext, request: WebRequest, check: Addre
   const cause = { ...snat, fix, reason: invalidField(snat.field) }
   const seen = (node: string): string =>
     `behind the traffic policy Cluster of ${printRef(snat.object)}, nginx may see a node's address, such as ${node}`
-  const admitted = nodes.find((node) => admits(node))
+  // A Service has IPv4 unless it asks otherwise.
+  const families = [4, request.clientIp?.family]
+  const nodes = candidates().filter((one) => rangesContain(nodeRanges, one) && families.includes(parseIp(one)?.family))
+  const admitted = findAddress(nodes, lists, (node) => admits(node))
   if (admitted !== undefined) return { ...cause, what: `${seen(admitted)}, which it admits` }
-  const trusted = nodes.find((node) => forgedBy(node) !== undefined)
+  const trusted = findAddress(nodes, lists, (node) => forgedBy(node) !== undefined)
   return trusted === undefined ? undefined : { ...cause, what: `${seen(trusted)}, whose ${header} it trusts` }
 }
 
-/** Returns one address for each combination of the lists that contain it. */
-function distinctAddresses(lists: readonly (readonly string[])[]): readonly string[] {
-  // These come first, because a host address makes a better example than that of a network.
+type RangeLists = readonly (readonly string[])[]
+
+/** Returns at least one address for each combination of the lists that contain it. */
+function candidateAddresses(lists: RangeLists): readonly string[] {
+  // A host address makes a better example than that of a network.
   const hosts = lists
     .flatMap(parseRanges)
     .flatMap(({ family, first, last }) => (first < last ? ipOf(family, first + 1n).text : []))
-  const candidates = [...hosts, sampleInternetAddress, ...boundaryAddresses(lists.flat())]
-  const membershipOf = (address: string): string =>
-    [address.includes(':'), ...lists.map((list) => rangesContain(list, address))].join()
-  return [...groupBy(candidates, membershipOf).values()].flatMap((group) => group.slice(0, 1))
+  return [...new Set([sampleInternetAddress, ...hosts, ...boundaryAddresses(lists.flat())])]
+}
+
+/** Returns the first address that passes `test`. Of those that the same lists contain, only one is tested. */
+function findAddress(
+  addresses: readonly string[],
+  lists: RangeLists,
+  test: (address: string) => boolean,
+): string | undefined {
+  const tested = new Set<string>()
+  return addresses.find((address) => {
+    const membership = [address.includes(':'), ...lists.map((list) => rangesContain(list, address))].join()
+    if (tested.has(membership)) return false
+    tested.add(membership)
+    return test(address)
+  })
 }
