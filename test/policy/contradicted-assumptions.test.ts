@@ -41,6 +41,16 @@ describe.each([
   })
 })
 
+it('follows no further client for a label that no policy selects', async () => {
+  const named = podsOf('agent', false).map((pod) => {
+    const labels = { ...pod.metadata.labels, 'statefulset.kubernetes.io/pod-name': pod.metadata.name }
+    return { ...pod, metadata: { ...pod.metadata, labels } }
+  })
+  const objects = [nodes, named, application('web')].flat()
+  const { notes } = await explain(objects, { from: 'sts/shop/agent', to: 'svc/shop/web:80' })
+  expect(notes).toContainEqual(expect.stringMatching(/^only \d+ of \d+ client Pods/))
+})
+
 it.each([
   [{}, 'unknown'],
   [{ 'allowlist-source-range': '10.0.0.0/8' }, 'fails'],

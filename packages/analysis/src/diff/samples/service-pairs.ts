@@ -7,7 +7,7 @@ import { peerOf } from '../../engine/clients/peers.ts'
 import { dnsAndInternetCallees } from '../../engine/policy/connections.ts'
 import { declaredPorts } from '../../input/pod-ports.ts'
 import type { Direction, FlowEnd } from '../../policy/network-policy.ts'
-import { policyWordsOf, selectableLabels } from './selectable-labels.ts'
+import { policyWordsOf, selectableLabels } from '../../policy/selectable-labels.ts'
 import type { WorkloadIndex } from './workloads.ts'
 
 /**

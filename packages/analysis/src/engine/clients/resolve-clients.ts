@@ -8,6 +8,7 @@ import type { KnownPod } from '../../input/known-pods.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { parseConnectionEnd } from '../../layers/connection-end.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
+import { labelsForPolicies } from '../../policy/selectable-labels.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import type { Hop } from '../hop.ts'
 import type { Question } from '../read-question.ts'
@@ -106,7 +107,7 @@ function distinctClients(context: ExplainContext, pods: readonly KnownPod[], max
       ),
   )
   const followed = sampleKeepingKinds([...distinct.values()], maxClients, ({ labels, nodeName }) => [
-    labels,
+    labelsForPolicies(context.input, labels),
     nodeSets.map((nodes) => nodes.has(nodeName)),
   ])
   if (followed.length < distinct.size)

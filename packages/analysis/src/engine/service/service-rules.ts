@@ -24,6 +24,7 @@ import { hasInventedPlacement, unknownPlacement } from '../../cluster/packet-dou
 import { localAddresses, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { parseNodeAddress } from '../../layers/packet-on-node.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
+import { labelsForPolicies } from '../../policy/selectable-labels.ts'
 import { withField } from '../edit.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
@@ -115,7 +116,7 @@ function chooseNodes(
   const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && isPolicyLocal
   const byNode = reachesAllEndpointNodes ? [...groupBy(endpoints, ({ nodeName }) => nodeName)] : []
   const furtherNodes = sampleKeepingKinds(byNode, maxNodes, ([, onNode]) =>
-    onNode.map(({ peer, port }) => [peer.kind === 'pod' && peer.pod.labels, port]),
+    onNode.map(({ peer, port }) => [peer.kind === 'pod' && labelsForPolicies(context.input, peer.pod.labels), port]),
   )
     .slice(1)
     .map(([name]) => name)

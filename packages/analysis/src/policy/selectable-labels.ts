@@ -1,8 +1,8 @@
-// Reduces labels to what a policy can tell apart, so that `diff` spends no time on labels that nothing selects.
+// Reduces labels to what a policy can tell apart, so that no time is spent on labels that nothing selects.
 
 import type { KubeObject, Labels } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import type { Input } from '../../input/input.ts'
+import type { Input } from '../input/input.ts'
 
 /** Returns every word outside the objects' metadata. Selectors have too many formats to parse them all. */
 export function wordsOf(objects: readonly KubeObject[]): ReadonlySet<string> {
@@ -24,4 +24,9 @@ export function selectableLabels(
 ): readonly string[] | undefined {
   const entries = labels && Object.entries(labels).filter(([key]) => words.has(key))
   return entries?.map(([key, value]) => `${key}=${words.has(String(value)) ? value : '*'}`).sort()
+}
+
+/** Reduces a Pod's labels to those that the policies of one input can tell apart. */
+export function labelsForPolicies(input: Input, labels: Labels): readonly string[] | undefined {
+  return selectableLabels(labels, policyWordsOf(input)(input))
 }
