@@ -23,7 +23,11 @@ async function afterUpdates([first, ...updates], { settings = snippetsAllowed, o
   const { pipeline, reports } = controller
   const statusOf = (path, name = host, scheme = 'http') =>
     simulateIngressesOnly(pipeline.model(), { host: name, path, scheme }).decision.status ?? 200
-  return { ...pipeline.outputs.ingressesToTranslate.get('shop/admin'), statusOf, reports }
+  const answerOf = (path, name) => {
+    const { status, receivingBackends } = simulateIngressesOnly(pipeline.model(), { host: name, path }).decision
+    return status ?? receivingBackends[0].backend.service.namespace
+  }
+  return { ...pipeline.outputs.ingressesToTranslate.get('shop/admin'), answerOf, statusOf, reports }
 }
 
 describe('a snippet that rejects its own update', () => {
@@ -95,22 +99,23 @@ describe('the denial of an update', () => {
     expect([statusOf('/admin', 'b.example.org'), statusOf('/', 'b.example.org')]).toEqual([503, 200])
   })
 
+  const [denyAll, botFilter] = ['deny all;', 'if ($http_user_agent ~ bot) { return 403; }']
   it.each([
-    ['stays behind the last good snippet', { 'server-snippet': 'deny all;' }, {}, 403],
-    ['follows the update without such a snippet', {}, {}, 200],
-    [
-      'follows an update to regexes, which closes no old path',
-      { 'server-snippet': 'deny all;' },
-      { 'use-regex': 'true' },
-      200,
-    ],
-  ])("has an alias that, after a move to another team's host, %s", async (_, snippet, added, status) => {
-    const kept = { 'server-alias': 'old.example.org', ...snippet }
-    const others = [ingress('blog', 'site', {}, { host: 'b.example.org' })]
-    const moved = admin({ ...kept, ...added, ...allowlist, ...typo }, { host: 'b.example.org' })
-    const { statusOf } = await afterUpdates([admin(kept), moved], { others: [neighbour, ...others] })
-    expect([statusOf('/', 'old.example.org'), statusOf('/admin', 'old.example.org')]).toEqual([status, 503])
-  })
+    ['', false, 'blog', 503],
+    [botFilter, false, 'news', 503],
+    [botFilter, true, 'blog', 503],
+    [denyAll, false, 403, 503],
+    [denyAll, true, 403, 403],
+  ])(
+    "after a move to blog's host with the snippet %j (to regexes: %s), gives its alias's / to %s",
+    async (snippet, toRegexes, root, own) => {
+      const kept = { 'server-alias': 'old.example.org', 'server-snippet': snippet }
+      const others = [neighbour, ingress('blog', 'site', {}, { host: 'b.example.org' })]
+      const moved = admin({ ...kept, 'use-regex': String(toRegexes), ...allowlist, ...typo }, { host: 'b.example.org' })
+      const { answerOf } = await afterUpdates([admin(kept), moved], { others })
+      expect(['/', '/admin'].map((path) => answerOf(path, 'old.example.org'))).toEqual([root, own])
+    },
+  )
 
   it("is not passed to a backend by the snippet's error page", async () => {
     const failover = { 'server-snippet': 'error_page 503 = @spare; location @spare { proxy_pass http://10.20.4.9; }' }

@@ -12,7 +12,6 @@ import {
   type DenialMode,
   denialMarker,
   deniedRules,
-  hostProtectionOf,
   isCanary,
   usesRegexPaths,
 } from './denial.ts'
@@ -49,8 +48,11 @@ export function buildUpdateDenial(
   const texts = new Map(annotationTextsOf(previous, context.options))
   const previousAliases = splitList(texts.get('server-alias') ?? '')
   // An alias stays on the hosts that have the last good host-wide protection, which a new host does not get.
-  // It cannot stay if the old paths are open there.
-  const staying = closesOldPaths && hostProtectionOf(previous, context) !== undefined ? previousAliases : []
+  // If the old paths are not closed there, only a check of every request protects them.
+  const staysProtected = listDeclaredProtections(previous, context).some(
+    ({ ofHost, checksEveryRequest }) => ofHost !== undefined && (closesOldPaths || checksEveryRequest),
+  )
+  const staying = staysProtected ? previousAliases : []
   const currentAliases = validAliasesOf(current, base, mode).filter((alias) => !staying.includes(alias))
   const aliases = new Set([...previousAliases, ...currentAliases])
   texts.set('server-alias', [...aliases].join())
