@@ -1,7 +1,7 @@
 // A denial is undecided if the files show a way around it, and stays decided in the nearest case without one.
 
 import { diff, explain, readManifests } from '@kubewire/analysis'
-import { generateCurrentAssertions } from '@kubewire/analysis/internal'
+import { checkConnection, generateCurrentAssertions } from '@kubewire/analysis/internal'
 import { assertThat, loadCluster } from '@kubewire/testing'
 import { describe, expect, it } from 'vitest'
 import {
@@ -76,6 +76,13 @@ describe.each([
   it("name the setting although the backend's Pods are not in the files", async () => {
     const { fix } = await explain([...front(), ...site(office)], { from, to })
     expect(fix).toMatch(/externalTrafficPolicy: Local/)
+  })
+
+  it('let a backend assertion pass only for a client that they admit', async () => {
+    const items = [...common, ...front(local, forwarded), ...site(office)]
+    const cluster = { input: readManifests(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), options: {} }
+    const holdsFor = async (from) => (await checkConnection(cluster, { from, to }, { backend: 'svc/shop/web' })).holds
+    expect([await holdsFor('10.1.2.3'), await holdsFor(from)]).toEqual([true, undefined])
   })
 
   it('decide a request that sets the header itself', async () => {

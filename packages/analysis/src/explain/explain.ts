@@ -59,7 +59,9 @@ export async function explainVerdict(
   const { context, hops } = await followInEachEnvironment(source, question, options)
   const diagnosis = finishDiagnosis(context, question, hops)
   const bypassed = diagnosis.verdict === 'unknown' ? doubtfulHops(hops).find((hop) => hop.isBypassable) : undefined
-  return { ...diagnosis, routedBackends: findRoutedBackends(diagnosis, hops), ...(bypassed && { bypassed }) }
+  // A client that does not use the bypass reaches no backend.
+  if (bypassed !== undefined) return { ...diagnosis, routedBackends: undefined, bypassed }
+  return { ...diagnosis, routedBackends: findRoutedBackends(diagnosis, hops) }
 }
 
 function findRoutedBackends(
