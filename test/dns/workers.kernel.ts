@@ -123,7 +123,8 @@ describe('workers that fail', () => {
     process.kill(children[1] ?? 0, 'SIGKILL')
     expect((await world.daemon.ended).exitCode).toBe(1)
     expect(children.filter((pid) => existsSync(`/proc/${pid}`))).toEqual([])
-    expect(world.daemon.output()).toContain('worker 2 exited')
+    // Process IDs wrap around, so their order does not give the worker's number.
+    expect(world.daemon.output()).toMatch(/worker [12] exited/)
     await world.close()
   })
 

@@ -129,6 +129,9 @@ export function generateCase(seed) {
     /^(?:server-snippet|auth-tls-secret)$/.test(name),
   )
   const leavesHostCheck = hasHostCheck && update.hosts !== before.hosts
+  // A host has the aliases of its first Ingress with any, so the others' cannot replace those that the update drops.
+  const waitingAliases =
+    before.aliases.length > 0 && update.aliases.length === 0 ? versions.flatMap((one) => one.aliases) : []
   return {
     cause,
     team,
@@ -150,7 +153,9 @@ export function generateCase(seed) {
         ? update.hosts
         : [],
     /** The aliases that stay with the last good hosts: those that the update drops, or all if it leaves a host's check behind. */
-    stayingAliases: before.aliases.filter((alias) => leavesHostCheck || !update.aliases.includes(alias)),
+    stayingAliases: [...before.aliases, ...waitingAliases].filter(
+      (alias) => (leavesHostCheck && before.aliases.includes(alias)) || !update.aliases.includes(alias),
+    ),
     /** A denial has the hosts and paths of both versions, which decide whose `app-root` redirects a server's `/`. */
     mayMoveAppRoot: update.hosts !== before.hosts || update.paths !== before.paths,
     /** If the update changes its hosts, a neighbour's alias may move to a server where these paths are closed. */
