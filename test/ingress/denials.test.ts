@@ -82,6 +82,15 @@ describe('the denial of an update', () => {
       expect(['/admin', '/staff', '/'].map((path) => statusOf(path, name))).toEqual([503, 503, 200])
   })
 
+  it.each([
+    ['false', 503],
+    ['true', 404],
+  ])("does not give a dropped alias's old path to a neighbour (to regexes: %s)", async (toRegexes, answer) => {
+    const update = admin({ ...allowlist, ...typo, 'use-regex': toRegexes }, { paths: ['/staff'] })
+    const { answerOf } = await afterUpdates([admin({ 'server-alias': 'old.test' }), update])
+    expect(answerOf('/admin', 'old.test')).toBe(answer)
+  })
+
   it('gets no alias that the ConfigMap forbids', async () => {
     const settings = { 'annotations-risk-level': 'Medium' }
     const update = admin({ ...allowlist, 'server-alias': 'new.test' })

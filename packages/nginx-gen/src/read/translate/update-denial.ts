@@ -43,10 +43,16 @@ export function buildUpdateDenial(
   const previousRules = deniedRules(previous, context, 'whole', usesRegex)
   // A plain path would match more requests as a regex. With `prefixes`, nginx may have rejected an old path.
   const closesOldPaths = mode === 'whole' && usesRegex === usesRegexPaths(previous, context)
-  const rules = [...currentRules, ...withoutPathsOf(closesOldPaths ? currentRules : previousRules, previousRules)]
+  const droppedRules = withoutPathsOf(currentRules, previousRules)
+  const rules = [...currentRules, ...(closesOldPaths ? droppedRules : withoutPathsOf(previousRules, previousRules))]
 
   const texts = new Map(annotationTextsOf(previous, context.options))
-  const previousAliases = splitList(texts.get('server-alias') ?? '')
+  // A dropped alias goes with the paths that are not closed. Otherwise it would lead them to another Ingress.
+  const losesPaths = !closesOldPaths && droppedRules.some(({ http }) => http?.paths.length)
+  const wantedAliases = new Set(splitList(annotationTextsOf(current, context.options).get('server-alias') ?? ''))
+  const previousAliases = splitList(texts.get('server-alias') ?? '').filter(
+    (alias) => !losesPaths || wantedAliases.has(alias),
+  )
   // An alias stays on the hosts that have the last good host-wide protection, which a new host does not get.
   // If the old paths are not closed there, only a check of every request protects them.
   const staysProtected = listDeclaredProtections(previous, context).some(
