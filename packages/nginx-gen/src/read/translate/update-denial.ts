@@ -48,7 +48,7 @@ export function buildUpdateDenial(
 
   const texts = new Map(annotationTextsOf(previous, context.options))
   // A dropped alias goes with the paths that are not closed. Otherwise it would lead them to another Ingress.
-  const losesPaths = !closesOldPaths && droppedRules.some(({ http }) => http?.paths.length)
+  const losesPaths = !closesOldPaths && droppedRules.some(({ http }) => http?.paths?.length)
   const wantedAliases = new Set(splitList(annotationTextsOf(current, context.options).get('server-alias') ?? ''))
   const previousAliases = splitList(texts.get('server-alias') ?? '').filter(
     (alias) => !losesPaths || wantedAliases.has(alias),
