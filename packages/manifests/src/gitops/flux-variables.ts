@@ -1,9 +1,12 @@
 // Substitutes `${name}` variables in rendered manifests, as a Flux Kustomization's `postBuild` does, and finds those
 // that remain. It runs on the text of each file, chart or kustomization before that is decoded.
-// Source: the API reference of kustomize.toolkit.fluxcd.io/v1.
+// Source: the API reference of kustomize.toolkit.fluxcd.io/v1, and `SubstituteVariables` of fluxcd/pkg.
 
 import { parseYamlOrKeepText } from '@kubewire/analysis/internal'
-import { isEmpty } from '../fields.ts'
+import { deepEqual } from '@kubewire/kube-model'
+import { printYaml } from '@kubewire/kube-model/manifest'
+import { fieldsOf, isEmpty } from '../fields.ts'
+import { isMapping } from '../schema.ts'
 import type { Release } from './release.ts'
 
 /**
@@ -25,15 +28,50 @@ export function substituteVariables(
   const replace = (document: string): string =>
     document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
       const value = Object.hasOwn(allVariables, name) ? String(allVariables[name]) : undefined
+      if (fluxVariables !== undefined) return expandVariable(value?.replaceAll('\n', ''), operation) ?? whole
       // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
-      if (value === undefined && fluxVariables === undefined) return whole
-      return expandVariable(value, operation) ?? whole
+      return value === undefined ? whole : (expandVariable(value, operation) ?? whole)
     })
+  const substitute = fluxVariables === undefined ? replace : (document: string) => replaceAsFlux(document, replace)
   const disablesSubstitution = /^ {2,4}kustomize\.toolkit\.fluxcd\.io\/substitute: *["']?disabled/m
   return text
     .split(/^(?=---)/m)
-    .map((document) => (disablesSubstitution.test(document) ? document : replace(document)))
+    .map((document) => (disablesSubstitution.test(document) ? document : substitute(document)))
     .join('')
+}
+
+/** Matches a string that Go's YAML library prints with quotes or as a block, although it has a variable. */
+const needsQuotes = /^[\s#,[\]{}&*!|>'"%@`]|^[-?:] |: | #|[:\s]$|\n/
+
+/**
+ * Flux prints an object again before it replaces variables, which drops the quotes that a string does not need. So
+ * `port: "${PORT}"` can become a number. The document's own layout is kept if it gives the same object, so that line
+ * numbers stay right.
+ */
+function replaceAsFlux(document: string, replace: (text: string) => string): string {
+  const inPlace = replace(document)
+  const object = inPlace === document ? undefined : parseYamlOrKeepText(document)
+  if (!isMapping(object)) return inPlace
+  let isValid = true
+  const replaceIn = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(replaceIn)
+    if (isMapping(value))
+      return Object.fromEntries(Object.entries(value).map(([key, inner]) => [replace(key), replaceIn(inner)]))
+    if (typeof value !== 'string') return value
+    const text = replace(value)
+    if (text === value || needsQuotes.test(value)) return text
+    const parsed = parseYamlOrKeepText(`value: ${text}`)
+    isValid &&= isMapping(parsed)
+    return fieldsOf(parsed)['value']
+  }
+  const expected = replaceIn(object)
+  const unquoted = replace(document.replaceAll(/(["'])([^"'\s]*\$\{[^"'\s]*)\1/g, '$2'))
+  // Flux fails too, and decoding reports the line.
+  if (!isValid) return unquoted
+  const sameLayout = [inPlace, unquoted].find((text) => deepEqual(parseYamlOrKeepText(text), expected))
+  if (sameLayout !== undefined) return sameLayout
+  const printed = `---\n${printYaml(expected)}`
+  return printed + '\n'.repeat(Math.max(0, document.split('\n').length - printed.split('\n').length))
 }
 
 /**
