@@ -129,10 +129,11 @@ function printReport(
     ...[...renderErrors.values()].map((message) => unreadablePathFinding(message)),
   ]
   const all = [...(format === 'text' ? [] : inputErrorFindings), ...findings]
-  output.writeStdout(printFindings(format === 'github' ? all.map(withPathFromRoot) : all, format, version))
+  const isForGitHub = format === 'github' || format === 'sarif'
+  output.writeStdout(printFindings(isForGitHub ? all.map(withPathFromRoot) : all, format, version))
 }
 
-/** GitHub resolves the file of an annotation from the repository's root, whatever the step's working directory. */
+/** GitHub resolves the file of an annotation or alert from the repository's root, whatever the step's working directory. */
 function withPathFromRoot(finding: RuleFinding): RuleFinding {
   const { position } = finding
   if (position === undefined || !existsSync(position.file)) return finding
