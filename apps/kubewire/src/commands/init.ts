@@ -18,8 +18,8 @@ import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { writeStderrLines } from '../output/output.ts'
 import { guardWrite } from '../output/write-file.ts'
-import { adviceOnDiffCoverage } from '../starter/advice.ts'
-import { planCiFiles, type StarterFile } from '../starter/ci-files.ts'
+import { adviceOnDiffCoverage, adviceOnDownloads } from '../starter/advice.ts'
+import { planCiFiles, type StarterFile, workflowAllowsDownloads } from '../starter/ci-files.ts'
 import type { RenderedEnvironment } from '../starter/plan-tests.ts'
 import { printStarterConfig } from '../starter/print-config.ts'
 import {
@@ -52,7 +52,7 @@ const flags = {
   'allow-downloads': {
     kind: 'bool',
     default: false,
-    help: 'with --accept: compare remote charts and bases, if the diff of your workflow does',
+    help: "with --ci: let the workflow's diff download remote charts and bases; --accept follows the workflow unless this is set",
   },
   'dry-run': { kind: 'bool', default: false, help: 'print the files instead of writing them' },
 } as const
@@ -72,8 +72,8 @@ export const command: CliCommand = defineCommand({
   run: async ({ values, explicitFlags, args: [directory = '.', ...more], output }) => {
     if (more.length > 0 || !isDirectory(directory)) throw new UsageError('expected one directory')
     if (explicitFlags.has('install-from') && !values.ci) throw new UsageError('--install-from needs --ci')
-    if (explicitFlags.has('allow-downloads') && !explicitFlags.has('accept'))
-      throw new UsageError('--allow-downloads needs --accept')
+    if (explicitFlags.has('allow-downloads') && !values.ci && !explicitFlags.has('accept'))
+      throw new UsageError('--allow-downloads needs --ci or --accept')
     const gitPackage = explicitFlags.has('install-from') ? parseInstallSource(values['install-from']) : undefined
     const configPath = join(directory, configFileName)
     const context = { values, explicitFlags, output, directory, configPath, render: createCachedRenderer(output) }
@@ -124,7 +124,7 @@ async function initCi(context: InitContext, gitPackage: string | undefined): Pro
   const active = rendered.filter((result) => !isCommentedOut(result))
   if (active.length === 0)
     throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
-  const { files, notes } = await planCiFiles(config, active, gitPackage)
+  const { files, notes } = await planCiFiles(config, active, gitPackage, allowsDownloads(config, context))
   const commentedOutNames = commentedOut.map(({ name }) => name)
   writeStderrLines(output, [...titledListLines('commented out until they render', commentedOutNames), ...notes])
   const outdatedNotes = existingConfig ? describeConfigGaps(rendered, proposal, render) : []
@@ -136,14 +136,18 @@ async function initCi(context: InitContext, gitPackage: string | undefined): Pro
 }
 
 /** `kubewire init --accept TARGET_BRANCH`: records the findings of `kubewire diff` as intended. */
-function runAccept({ values, explicitFlags, output, directory, configPath, render }: InitContext): Promise<ExitCode> {
+function runAccept(context: InitContext): Promise<ExitCode> {
+  const { values, output, directory, configPath, render } = context
   const config = readConfigAt(directory)
   if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
   if (config === undefined) throw new UsageError(`--accept needs ${configPath}; run kubewire init --ci first`)
   const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
-  // Despite its type, the value of this flag is `undefined` unless the user gave it, so convert it to a boolean.
-  const allowsDownloads = explicitFlags.has('allow-downloads') && values['allow-downloads']
-  return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads }, output)
+  return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads(config, context) }, output)
+}
+
+/** Reports whether `diff` downloads in CI. The flag decides, and without it the existing workflow. */
+function allowsDownloads(config: RepositoryConfig, { values, explicitFlags }: InitContext): boolean {
+  return explicitFlags.has('allow-downloads') ? values['allow-downloads'] : workflowAllowsDownloads(config)
 }
 
 /** An invalid kubewire.yaml declares none, so that `--dry-run` can still print a new one. */
@@ -163,14 +167,16 @@ function rejectExistingConfig({ values, configPath }: InitContext): void {
 }
 
 /** Renders every environment, and prints the outcome of each, followed by advice on what needs the user's attention. */
-function renderWithAdvice(
-  config: RepositoryConfig,
-  { output, directory, render }: InitContext,
-): readonly RenderedEnvironment[] {
+function renderWithAdvice(config: RepositoryConfig, context: InitContext): readonly RenderedEnvironment[] {
+  const { output, directory, render } = context
   const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
   if (rendered.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
   const inputs = rendered.flatMap(({ input }) => input ?? [])
-  writeStderrLines(output, [...rendered.flatMap(({ lines }) => lines), ...adviceOnDiffCoverage(config, inputs)])
+  writeStderrLines(output, [
+    ...rendered.flatMap(({ lines }) => lines),
+    ...adviceOnDiffCoverage(config, inputs),
+    ...(allowsDownloads(config, context) ? [] : adviceOnDownloads(inputs)),
+  ])
   return rendered
 }
 

@@ -4,7 +4,7 @@
 // revisions, so it cannot evaluate a change to anything that is not rendered.
 
 import { resolve } from 'node:path'
-import type { Input } from '@kubewire/analysis'
+import type { Input, Skipped } from '@kubewire/analysis'
 import { listPublications, networkingKindsIn, resolveCluster, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
@@ -19,18 +19,14 @@ import {
   type UnreadFile,
 } from '@kubewire/manifests/internal'
 
-const remoteVersionAdvice =
-  'some charts are remote, or bases of kustomizations, so diff fails on each new version of one. Either give diff --allow-downloads, which compares what the versions render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them'
-
 /**
  * Returns messages about what `kubewire diff` will be unable to compare (files in no environment, templates without
- * output, remote charts), and what to do about it.
+ * output), and what to do about it.
  */
 export function adviceOnDiffCoverage(config: RepositoryConfig, inputs: readonly Input[]): readonly string[] {
   return [
     ...adviceOnUnreadFiles(config, inputs),
     ...adviceOnTemplates(inputs.flatMap(({ templates = [] }) => templates)),
-    ...(hasRemoteVersions(inputs) ? [remoteVersionAdvice] : []),
   ]
 }
 
@@ -69,11 +65,17 @@ function adviceOnTemplates(templates: readonly Template[]): readonly string[] {
   ]
 }
 
-/** Reports whether an input names a version of a remote chart or kustomize base that was not downloaded. */
-function hasRemoteVersions(inputs: readonly Input[]): boolean {
-  // Such a chart or base is listed in `skipped`. Its `values` are keyed by field path, such as `chart.version`.
-  const fieldPaths = inputs.flatMap(({ skipped = [] }) => skipped).flatMap(({ values = {} }) => Object.keys(values))
-  return fieldPaths.some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
+/** Counts the remote charts and kustomize bases that were not downloaded, and says how `diff` can compare them. */
+export function adviceOnDownloads(inputs: readonly Input[]): readonly string[] {
+  // A remote base or dependency has the reason `remote`. A release of a remote chart has values below `chart`.
+  const isRemote = ({ reason, values = {} }: Skipped): boolean =>
+    reason === 'remote' || Object.keys(values).some((path) => /^chart\.chart$|\bchart\.spec\.version$/.test(path))
+  const unread = inputs.flatMap(({ skipped = [] }) => skipped).filter(isRemote)
+  const count = new Set(unread.map(({ name, id = name }) => id)).size
+  if (count === 0) return []
+  return [
+    `some charts are remote, or bases of kustomizations, and stay unread: ${count}. diff fails on each new version or value of one. Either run kubewire init --ci --allow-downloads, so that the workflow compares what they render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them`,
+  ]
 }
 
 /** The ConfigMap entries under which ingress-nginx accepts snippets. */

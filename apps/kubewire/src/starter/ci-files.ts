@@ -13,7 +13,13 @@ import {
   type RenderedEnvironment,
   testsDirectory,
 } from './plan-tests.ts'
-import { describeOutdatedSteps, printWorkflow, vendoredKubewirePath, workflowPath } from './workflow.ts'
+import {
+  describeOutdatedSteps,
+  diffAllowsDownloads,
+  printWorkflow,
+  vendoredKubewirePath,
+  workflowPath,
+} from './workflow.ts'
 
 /** A file or directory that `init` writes, unless it already exists. */
 export interface StarterFile {
@@ -36,10 +42,15 @@ export async function planCiFiles(
   config: RepositoryConfig,
   renderedEnvironments: readonly RenderedEnvironment[],
   gitPackage: string | undefined,
+  allowsDownloads: boolean,
 ): Promise<{ readonly files: readonly StarterFile[]; readonly notes: readonly string[] }> {
   const { files: planned, notes } = await planTests(config, renderedEnvironments)
   const tests = planned.flatMap(toStarterFiles)
-  const steps = { hasLint: passesLint(config, renderedEnvironments), hasTests: tests.length > 0 || hasTests(config) }
+  const steps = {
+    hasLint: passesLint(config, renderedEnvironments),
+    hasTests: tests.length > 0 || hasTests(config),
+    allowsDownloads,
+  }
   const path = workflowPathOf(config)
   const existingWorkflow = existsSync(path) ? readFileText(path) : undefined
   const content = printWorkflow(config, steps, gitPackage)
@@ -66,6 +77,12 @@ export async function planCiFiles(
 
 /** Returns the workflow's path, relative to the current directory. */
 export const workflowPathOf = ({ root }: RepositoryConfig): string => relative('.', join(root, workflowPath))
+
+/** Reports whether the repository has a workflow whose `kubewire diff` downloads remote charts and bases. */
+export function workflowAllowsDownloads(config: RepositoryConfig): boolean {
+  const path = workflowPathOf(config)
+  return existsSync(path) && diffAllowsDownloads(readFileText(path))
+}
 
 /** Reports whether the directory of the generated tests contains a YAML file. */
 export function hasTests(config: RepositoryConfig): boolean {

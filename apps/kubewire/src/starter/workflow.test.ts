@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { describeOutdatedSteps, parseInstallSource, printWorkflow } from './workflow.ts'
+import { describeOutdatedSteps, diffAllowsDownloads, parseInstallSource, printWorkflow } from './workflow.ts'
 
 const commit = 'a'.repeat(40)
 const config = { root: '/repo', directory: '/repo/deploy', settings: { environments: {} } }
@@ -35,3 +35,24 @@ it('names a step that a kept workflow lacks, and nothing for a current one', () 
   ])
   expect(describeOutdatedSteps(text, config, { ...steps, hasTests: false }, undefined)).toEqual([])
 })
+
+it('passes --allow-downloads to diff only, and names a kept workflow that lacks it', () => {
+  const downloading = { ...steps, allowsDownloads: true }
+  const text = printWorkflow(config, downloading, undefined)
+  expect(text.match(/.*--allow-downloads/g)).toEqual([expect.stringContaining('main.js diff ')])
+  expect(describeOutdatedSteps(text, config, downloading, undefined)).toEqual([])
+  expect(describeOutdatedSteps(printWorkflow(config, steps, undefined), config, downloading, undefined)).toEqual([
+    'it does not run kubewire diff with --allow-downloads',
+  ])
+})
+
+it.each([
+  ['- run: kubewire diff a b --allow-downloads', true],
+  ['- run: kubewire diff a b --allow-downloads=true -o markdown', true],
+  ['- run: |\n    kubewire diff a b \\\r\n      --allow-downloads', true],
+  ['- run: >\n    kubewire diff a b\n    --allow-downloads', true],
+  ['- run: kubewire diff a b --allow-downloads=false', false],
+  ['- run: kubewire diff a b # --allow-downloads', false],
+  ['# - run: kubewire diff a b --allow-downloads', false],
+  ['- run: kubewire diff a b\n- run: kubewire lint --allow-downloads', false],
+])('in %j, diff downloads: %s', (text, allows) => expect(diffAllowsDownloads(text)).toBe(allows))

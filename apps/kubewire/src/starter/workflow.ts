@@ -23,6 +23,8 @@ export interface WorkflowSteps {
   readonly hasLint: boolean
   /** Whether to run `kubewire test` on the directory `kubewire-tests`. */
   readonly hasTests: boolean
+  /** Whether `kubewire diff` downloads remote charts and bases. */
+  readonly allowsDownloads?: boolean
 }
 
 /**
@@ -41,17 +43,21 @@ export function parseInstallSource(source: string): string {
   return `git+${url}`
 }
 
-function workflowCommandsOf({ settings }: RepositoryConfig, { hasLint, hasTests }: WorkflowSteps): readonly string[] {
+function workflowCommandsOf(
+  { settings }: RepositoryConfig,
+  { hasLint, hasTests, allowsDownloads }: WorkflowSteps,
+): readonly string[] {
   // `--accepted` names a file of intended changes, which do not fail the diff. It is not needed if the project's
   // configuration (kubewire.yaml) already names that file.
   const accepted = settings.diff?.accepted === undefined ? ` --accepted ${defaultAcceptedFile}` : ''
+  const downloads = allowsDownloads ? ' --allow-downloads' : ''
   return [
     // Notes stay in the log. As annotations, they would appear on every pull request.
     ...(hasLint ? [`lint -o github | sed 's/^::notice/note/'`] : []),
     ...(hasTests ? ['test kubewire-tests'] : []),
     // For a pull request, GitHub checks out a merge commit, whose first parent is the target branch. A merge queue
     // may rebase instead, so there the event names the base.
-    `diff "\${QUEUE_BASE:-HEAD^}" HEAD${accepted} -o markdown | tee -a "$GITHUB_STEP_SUMMARY"`,
+    `diff "\${QUEUE_BASE:-HEAD^}" HEAD${accepted}${downloads} -o markdown | tee -a "$GITHUB_STEP_SUMMARY"`,
   ]
 }
 
@@ -94,6 +100,13 @@ jobs:
 ${gitPackage ? install : ''}${runSteps.join('')}`
 }
 
+/** Reports whether a workflow passes `--allow-downloads` to `kubewire diff`. */
+export function diffAllowsDownloads(workflow: string): boolean {
+  // A command continues after a backslash, and in a folded YAML scalar on a line that starts with a flag.
+  const commands = workflow.replaceAll(/(?:^|[ \t])#.*/gm, '').replaceAll(/\\\r?\n|\r?\n\s*(?=--?\w)/g, ' ')
+  return /(?:kubewire|main\.js) diff .*--allow-downloads(?:=(?:true|1))?(?![\w=-])/.test(commands)
+}
+
 /**
  * Describes the steps that an existing workflow (`text`) lacks or should not have, given the wanted `steps`. Teams edit
  * their workflows, so this searches for the commands instead of comparing the whole text.
@@ -111,6 +124,9 @@ export function describeOutdatedSteps(
     ...(steps.hasLint && !runs('lint') ? ['it does not run kubewire lint, which passes now'] : []),
     ...(steps.hasTests && !runs('test') ? ['it does not run kubewire test kubewire-tests'] : []),
     ...(!steps.hasTests && runs('test kubewire-tests') ? ['it runs kubewire test, but there are no tests'] : []),
+    ...(steps.allowsDownloads && !diffAllowsDownloads(text)
+      ? ['it does not run kubewire diff with --allow-downloads']
+      : []),
     ...(settings.diff?.accepted === undefined && !runs('diff .*--accepted')
       ? [`it does not run kubewire diff with --accepted ${defaultAcceptedFile}`]
       : []),
