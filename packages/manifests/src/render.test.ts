@@ -40,14 +40,10 @@ it.each([
   [{}, undefined, `--namespace=default -- release-name ${resolve('chart')}`],
   [
     { values: ['a.yaml', 'b.yaml'], set: ['a=1'], setString: ['b=2'], release: '--own', namespace: 'shop' },
-    { chart: '/copy/chart', updatesDependencies: true },
-    '--values=a.yaml --values=b.yaml --set=a=1 --set-string=b=2 --namespace=shop --dependency-update -- --own /copy/chart',
+    { chart: '/copy/chart' },
+    '--values=a.yaml --values=b.yaml --set=a=1 --set-string=b=2 --namespace=shop -- --own /copy/chart',
   ],
-  [
-    { release: '', namespace: '' },
-    { chart: 'web', repo: 'https://charts.test', version: '1.0' },
-    '--namespace=default --repo=https://charts.test --version=1.0 -- release-name web',
-  ],
+  [{ release: '', namespace: '' }, { chart: '/web.tgz' }, '--namespace=default -- release-name /web.tgz'],
 ])('with %j from %j, helm gets %s', (values, source, line) => {
   const workspace = workspaceOf()
   startHelmTemplate(workspace, 'chart', values, source)

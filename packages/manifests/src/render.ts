@@ -1,9 +1,10 @@
 // Builds and starts the `kubectl kustomize` and `helm template` commands, using the programs on the user's PATH.
 
 import { existsSync, statSync } from 'node:fs'
-import { isAbsolute, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
 import { helmApiVersions } from '@kubewire/analysis/internal'
+import type { Release } from './gitops/release.ts'
 import { readFileText } from './read-file.ts'
 import type { RenderInputs } from './unstable/field-sources.ts'
 import { readInputFiles, startPinned } from './unstable/render-twice.ts'
@@ -30,6 +31,8 @@ export interface KustomizeOptions {
   /** Whether a kustomization may read files outside its own directory. */
   readonly allowsAnyPath: boolean
   readonly allowsDownloads: boolean
+  /** Whether Helm must not check values, because the schema of a chart would be downloaded. */
+  readonly skipsSchemas?: boolean
   readonly readInputs: () => RenderInputs
 }
 
@@ -51,7 +54,8 @@ export function startKustomize(
   if (options.usesHelm && workspace.isInstalled('helm')) {
     // Older versions of kubectl accept only Helm 3, and query its version with a flag that Helm 4 lacks. This wrapper
     // answers that query itself.
-    const script = '#!/bin/sh\n[ "$1" = version ] && echo v3.0.0 && exit\nexec helm "$@"\n'
+    const helmFlags = options.skipsSchemas ? ' --skip-schema-validation' : ''
+    const script = `#!/bin/sh\n[ "$1" = version ] && echo v3.0.0 && exit\nexec helm "$@"${helmFlags}\n`
     if (process.platform !== 'win32') flags.push(`--helm-command=${workspace.writeTempFile('helm', script, 0o700)}`)
   }
   // kustomize clones remote repositories with git. `none` matches no protocol, so git refuses every clone.
@@ -61,56 +65,105 @@ export function startKustomize(
   return options.usesHelm ? startPinned(workspace.unstableFields, start, options.readInputs) : start()
 }
 
+/** All that `helm template` is told besides the chart. */
+export interface HelmArguments extends HelmTemplateOptions {
+  readonly setString?: readonly string[]
+  /** The custom APIs that the cluster serves. */
+  readonly apiVersions?: readonly string[]
+}
+
+/** A chart's directory or archive. */
+export interface ChartOnDisk {
+  readonly chart: string
+  /** Where it was downloaded from. */
+  readonly remoteChart?: Release['remoteChart']
+}
+
+const kubernetesMinor = 37
+
 /**
  * Starts `helm template`.
  *
- * @param source - the chart to render instead of `directory`: a remote chart or a temporary copy
+ * @param source - the chart to render instead of `directory`: a download or a temporary copy
  */
 export function startHelmTemplate(
   workspace: Workspace,
   directory: string,
-  {
-    values = [],
-    set = [],
-    setString = [],
-    release,
-    namespace,
-  }: HelmTemplateOptions & { readonly setString?: readonly string[] },
-  source?: {
-    readonly chart: string
-    readonly repo?: string
-    readonly version?: string | undefined
-    readonly updatesDependencies?: boolean
-  },
+  { values = [], set = [], setString = [], apiVersions = [], release, namespace }: HelmArguments,
+  { chart, remoteChart }: ChartOnDisk = { chart: resolve(directory) },
 ): WaitForOutput {
-  const flags = [
+  const args = [
+    // Without a cluster, helm knows no API kinds and may assume Kubernetes 1.20, so charts would fall back to removed
+    // API versions. `helmApiVersions` lists the current built-in APIs, such as `apps/v1` and `apps/v1/Deployment`.
+    ...[...helmApiVersions, ...apiVersions].map((api) => `--api-versions=${api}`),
     ...values.map((file) => `--values=${file}`),
     ...set.map((pair) => `--set=${pair}`),
     ...setString.map((pair) => `--set-string=${pair}`),
     `--namespace=${namespace || 'default'}`,
-    ...(source?.repo ? [`--repo=${source.repo}`] : []),
-    ...(source?.version ? [`--version=${source.version}`] : []),
-    ...(source?.updatesDependencies ? ['--dependency-update'] : []),
+    '--',
+    release || 'release-name',
+    chart,
   ]
-  // Without a cluster, helm knows no API kinds and may assume Kubernetes 1.20, so charts would fall back to removed API
-  // versions. `helmApiVersions` lists the current built-in APIs, such as `apps/v1` and `apps/v1/Deployment`.
-  const capabilities = ['--kube-version=1.37.0', ...helmApiVersions.map((api) => `--api-versions=${api}`)]
-  const chart = source?.chart ?? resolve(directory)
-  const args = ['template', '--skip-tests', ...capabilities, ...flags, '--', release || 'release-name', chart]
-  const start = (env?: object): WaitForOutput => startProgram(workspace, directory, 'helm', args, env)
+  const start = (env?: object): WaitForOutput =>
+    startForSupportedVersion((version) =>
+      startProgram(
+        workspace,
+        directory,
+        'helm',
+        ['template', '--skip-tests', `--kube-version=${version}`, ...args],
+        env,
+      ),
+    )
   // Values from a pipe or a URL cannot be read again, so what is behind a field would be unknown.
   if (!values.every((file) => existsSync(file) && statSync(file).isFile())) return start()
-  const isRemote = !isAbsolute(chart)
-  return startPinned(workspace.unstableFields, start, () => ({
-    files: readInputFiles(chart, isRemote ? [] : [chart]),
-    values: values.map((file) => readFileText(file)),
-    set: [...set, ...setString],
-    parameters: [release, namespace, isRemote && source],
-    isRemote,
-  }))
+  return startPinned(workspace.unstableFields, start, () => {
+    const files = readInputFiles(chart, [chart])
+    return {
+      // A downloaded chart is identified by its address and version.
+      ...(remoteChart ? { files: new Map(), downloadedTexts: [...files.values()] } : { files }),
+      values: values.map((file) => readFileText(file)),
+      set: [...set, ...setString],
+      parameters: [release, namespace, remoteChart ?? false],
+      isRemote: false,
+    }
+  })
 }
 
-function startProgram(
+/**
+ * Renders for the current Kubernetes version or, if the chart's `kubeVersion` excludes that, for the newest version
+ * that it allows. That version is at a bound of the constraint, or just below one.
+ */
+function startForSupportedVersion(start: (version: string) => WaitForOutput): WaitForOutput {
+  const waitForCurrent = start(`1.${kubernetesMinor}.0`)
+  const constraintIn = (error: unknown): string | undefined =>
+    /chart requires kubeVersion: (.*) which is incompatible/.exec(String(error))?.[1]
+  const render = (): string => {
+    try {
+      return waitForCurrent()
+    } catch (error) {
+      const bounds = [...(constraintIn(error) ?? '').matchAll(/(?<![.\d])1\.(\d+)(?:\.(\d+))?/g)]
+      const versions = bounds
+        .flatMap(([, minor, patch = 0]) => [`1.${minor}.${patch}`, `1.${minor}.0`, `1.${Number(minor) - 1}.0`])
+        .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+      for (const version of new Set(versions)) {
+        try {
+          return start(version)()
+        } catch (other) {
+          if (constraintIn(other) === undefined) throw other
+        }
+      }
+      throw error
+    }
+  }
+  let output: string | undefined
+  return () => {
+    output ??= render()
+    return output
+  }
+}
+
+/** Starts `helm` or `kubectl`. Errors name `directory`. */
+export function startProgram(
   workspace: Workspace,
   directory: string,
   program: string,

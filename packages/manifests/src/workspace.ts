@@ -3,22 +3,26 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join, resolve } from 'node:path'
+import { ChartApis } from './helm/chart-apis.ts'
 import { createProgramRunner, type ProgramRunner } from './runner.ts'
 import type { UnstableFields } from './unstable/unstable-fields.ts'
 
 /** The program runner and temporary files for reading one set of manifests, as in one call of `loadEnvironment`. */
 export interface Workspace extends ProgramRunner {
   readonly unstableFields?: UnstableFields | undefined
+  readonly chartApis: ChartApis
+  /** Calls `compute` only the first time for a key, so that a second rendering repeats only what differs. */
+  once<T>(key: readonly unknown[], compute: () => T): T
   /** Reports whether a program is on `PATH`. */
   isInstalled(program: string): boolean
   /** Creates an empty temporary directory, and returns its path. */
   createTempDirectory(): string
-  /** Writes a file into a new directory, and returns its path. */
+  /** Writes a file into a directory of its own, and returns its path. Equal arguments give the same file. */
   writeTempFile(name: string, text: string, mode?: number): string
 }
 
 /** Creates a workspace. Its `close` stops the runner and removes all temporary files. */
-export function createWorkspace(unstableFields?: UnstableFields): Workspace {
+export function createWorkspace(unstableFields?: UnstableFields, chartApis: ChartApis = new ChartApis()): Workspace {
   const runner = createProgramRunner()
   let root: string | undefined
   let count = 0
@@ -28,16 +32,25 @@ export function createWorkspace(unstableFields?: UnstableFields): Workspace {
     mkdirSync(path)
     return path
   }
+  const results = new Map<string, unknown>()
+  const once = <T>(key: readonly unknown[], compute: () => T): T => {
+    const id = JSON.stringify(key)
+    if (!results.has(id)) results.set(id, compute())
+    return results.get(id) as T
+  }
   return {
     unstableFields,
+    chartApis,
+    once,
     start: runner.start,
     isInstalled,
     createTempDirectory,
-    writeTempFile: (name, text, mode = 0o600) => {
-      const path = join(createTempDirectory(), name)
-      writeFileSync(path, text, { mode })
-      return path
-    },
+    writeTempFile: (name, text, mode = 0o600) =>
+      once(['file', name, text, mode], () => {
+        const path = join(createTempDirectory(), name)
+        writeFileSync(path, text, { mode })
+        return path
+      }),
     close: () => {
       runner.close()
       if (root !== undefined) rmSync(root, { recursive: true, force: true })

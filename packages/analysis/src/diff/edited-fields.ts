@@ -6,13 +6,13 @@
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { annotations } from '@kubewire/nginx-gen'
-import { nginxAnnotationPrefix } from '../engine/ingress/ingress-rules.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { leafDigests } from '../input/digest.ts'
 import { printObjectRef } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { differingPaths, matchesPathSuffix, type NamedDigests } from './uncompared/changed-values.ts'
+import { guardedDigests } from './uncompared/guarded-objects.ts'
+import { releaseFields, tuningAnnotations, workloadFields } from './uncompared/harmless-fields.ts'
 
 /**
  * A changed field, at `path` in the object or file `name`. `before` and `after` are digests, and are `undefined` on the
@@ -25,17 +25,8 @@ export interface EditedField {
   readonly after: string | undefined
 }
 
-/** The fields that change with every release of an application. */
-const releaseFields = ['labels["app.kubernetes.io/version"]', 'labels["helm.sh/chart"]', 'annotations.checksum/*']
-/** The fields of a workload that do not affect access, that is, which clients can reach which backends. */
-const workloadFields = ['spec.replicas', 'containers[*].image', 'initContainers[*].image', 'containers[*].resources.*']
-/** The ingress-nginx annotations that do not affect access. */
-const tuningAnnotations = annotations
-  .flatMap(({ names, access }) => (access === 'harmless' ? names : []))
-  .map((name) => `annotations[${JSON.stringify(nginxAnnotationPrefix + name)}]`)
-
 /**
- * Returns the fields that differ, except for those in the three lists above and the paths that the user has chosen to
+ * Returns the fields that differ, except for those in harmless-fields.ts and the paths that the user has chosen to
  * ignore (`before.harmlessValues`, such as `image.tag`). Which of these exceptions apply depends on the object's kind.
  */
 export function findEditedFields(before: Input, after: Input): readonly EditedField[] {
@@ -54,7 +45,11 @@ export function findEditedFields(before: Input, after: Input): readonly EditedFi
     const harmless = definitions.slice(0, 1).flatMap(harmlessPatternsFor)
     return findEditedValues(digestsOf(oldByName.get(name)), digestsOf(newByName.get(name)), harmless)
   })
-  return [...objectEdits, ...findEditedValues(nonObjectDigests(before), nonObjectDigests(after), harmlessValues)]
+  return [
+    ...objectEdits,
+    ...findEditedValues(...guardedDigests(before, after)),
+    ...findEditedValues(nonObjectDigests(before), nonObjectDigests(after), harmlessValues),
+  ]
 }
 
 /**

@@ -67,6 +67,11 @@ export interface Input {
    * whose changes `diff` ignores. It is taken from the old side of the comparison.
    */
   readonly harmlessValues?: readonly string[]
+  /**
+   * The objects that charts render, or render otherwise, if the cluster serves a custom API that no object uses. They
+   * are not analysed, but `diff` reports their changes.
+   */
+  readonly guardedObjects?: readonly KubeObject[]
 
   // Settings and sources of an environment
 

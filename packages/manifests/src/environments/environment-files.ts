@@ -9,7 +9,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { decodeText } from '@kubewire/kube-model/manifest'
 import { listArgoOverrideFiles } from '../gitops/argo-overrides.ts'
-import type { Kustomization } from '../kustomizations.ts'
+import { sourceIgnoreFileName } from '../gitops/source-ignore.ts'
+import { isInside, type Kustomization } from '../kustomizations.ts'
 import { createKustomizer, type Kustomizer } from '../kustomize/kustomizer.ts'
 import { isChart, isDirectory, listFilesFollowingLinks, memoized, readFileText } from '../read-file.ts'
 import { findUnvendoredDependencies } from '../repository/chart-dependencies.ts'
@@ -105,8 +106,6 @@ function collectInputFiles(
   for (const path of declaredPaths(environment)) addInputsAt(resolve(path))
   const hasReleases = [...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))
   if (!hasReleases) return files
-  // Flux leaves out the files that match the patterns in .sourceignore.
-  addInputsAt(join(root, '.sourceignore'))
   // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
   // template or variable (`hasDynamicPath`), it could be any file of the repository.
   let previousSize = 0
@@ -116,6 +115,11 @@ function collectInputFiles(
     if (pathRefs.some(({ hasDynamicPath }) => hasDynamicPath)) return new Set([...files, ...filesAtOrBelow(root)])
     for (const path of resolveReleasePathRefs(pathRefs, root)) addInputsAt(path)
   }
+  // The .sourceignore of each directory above a file can leave that file out.
+  const directories = new Set([...files].map(dirname))
+  for (const directory of directories)
+    if (directory !== root && isInside(directory, root)) directories.add(dirname(directory))
+  for (const directory of directories) addInputsAt(join(directory, sourceIgnoreFileName))
   return files
 }
 

@@ -8,12 +8,13 @@ import { optionsOfControllerFlags } from '@kubewire/analysis/internal'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import ignore from 'ignore'
 import type { ReadHooks } from '../files/find-files.ts'
-import { decodeCollectedManifests } from '../files/load-files.ts'
+import { renderAndDecode } from '../files/load-files.ts'
 import { findUnresolvedVariables } from '../gitops/flux-variables.ts'
 import { escapeCommas, type Release } from '../gitops/release.ts'
 import { findKustomizationFile } from '../kustomizations.ts'
 import { createKustomizer } from '../kustomize/kustomizer.ts'
 import { isChart, isDirectory } from '../read-file.ts'
+import type { RenderedTree } from '../repository/release-renderer.ts'
 import { renderSources } from '../repository/render-repository.ts'
 import type { Repository } from '../repository/repository.ts'
 import { scanDirectory } from '../repository/scan-directory.ts'
@@ -80,11 +81,11 @@ export function loadEnvironment(
   const { root } = config
   const { allowsDownloads = false } = options
   const defaultNamespace = environment.namespace ?? options.namespace
-  const workspace = createWorkspace(hooks.unstableFields)
+  const workspace = createWorkspace(hooks.unstableFields, hooks.chartApis)
   const isExcluded = buildExclusionFilter(config, options.exclude)
-  const { tree, filesByPath, addDirectoryToTree, generatorSources } = createLazyTree(config, isExcluded)
-  try {
-    const kustomizer = createKustomizer(workspace, root, allowsDownloads)
+  const kustomizer = createKustomizer(workspace, root, allowsDownloads)
+  const render = (): RenderedTree => {
+    const { tree, filesByPath, addDirectoryToTree, generatorSources } = createLazyTree(config, isExcluded)
     const output = renderSources(
       { tree, filesByPath, root, workspace, kustomizer, allowsDownloads, defaultNamespace, addDirectoryToTree },
       environment.sources.map((source) => translateEnvironmentSource(source, config)),
@@ -105,12 +106,11 @@ export function loadEnvironment(
           data: controller.config,
         }),
       })
-    // Decode the rendered texts, except the files that turned out to be Helm values.
-    const input = decodeCollectedManifests(
-      { ...output, files: output.files.filter(({ name }) => !output.valuesFiles.has(resolve(name))) },
-      defaultNamespace,
-      hooks,
-    )
+    // A file that turned out to be Helm values is not decoded.
+    return { ...output, files: output.files.filter(({ name }) => !output.valuesFiles.has(resolve(name))) }
+  }
+  try {
+    const { collected: output, input } = renderAndDecode(workspace, render, defaultNamespace, hooks)
     // `readPaths` lists the files and charts that the environment is rendered from. A file that is not a manifest
     // contributed nothing, so it is left out.
     const nonManifests = new Set(

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { collectWithFakePrograms } from '../fixtures/fake-programs.ts'
 import { argoApplication, chartFiles, helmRelease, service } from '../fixtures/objects.ts'
 import { withTempRepository } from '../fixtures/repository.ts'
+import { createWorkspace } from '../workspace.ts'
 import { collectManifests } from './find-files.ts'
 
 const idsOf = ({ files }) => files.map(({ id }) => id)
@@ -50,7 +51,11 @@ describe('a directory', () => {
     ['./ROOT/old', ['a.yaml']],
   ])('with --exclude %s gives %j', (pattern, ids) => {
     const found = withTempRepository(empty('a.yaml', 'old/a.yaml', 'old/b.yaml'), (root) =>
-      collectManifests({ filename: [root], recursive: true, exclude: [pattern.replace('ROOT', root)] }, {}),
+      collectManifests(
+        { filename: [root], recursive: true, exclude: [pattern.replace('ROOT', root)] },
+        {},
+        createWorkspace(),
+      ),
     )
     expect(idsOf(found)).toEqual(ids)
   })

@@ -11,17 +11,22 @@ import { join, resolve } from 'node:path'
 import { ArgumentError, type Input, type ManifestFile, type Skipped } from '@kubewire/analysis'
 import type { Problem } from '@kubewire/kube-model'
 import { substituteVariables } from '../gitops/flux-variables.ts'
+import type { ChartApis } from '../helm/chart-apis.ts'
 import { createTemplateLocator, listChartTemplates } from '../helm/chart-output.ts'
+import type { GuardedChart } from '../helm/guarded-objects.ts'
+import { startHelmChart } from '../helm/start-helm-chart.ts'
 import { findExtraValuesFiles } from '../helm/values-files.ts'
 import { repositoryRoot } from '../kustomizations.ts'
 import { createKustomizer, sourcePositionsOf } from '../kustomize/kustomizer.ts'
 import { isChart, isDirectory, readFileText } from '../read-file.ts'
-import { type HelmTemplateOptions, startHelmTemplate } from '../render.ts'
+import type { HelmTemplateOptions } from '../render.ts'
+import { findUnvendoredDependencies } from '../repository/chart-dependencies.ts'
+import { startPreparingChart } from '../repository/prepare-chart.ts'
 import { renderTree } from '../repository/render-repository.ts'
 import type { ManifestTree } from '../repository/repository.ts'
 import { scanDirectory } from '../repository/scan-directory.ts'
 import type { UnstableFields } from '../unstable/unstable-fields.ts'
-import { createWorkspace, type Workspace } from '../workspace.ts'
+import type { Workspace } from '../workspace.ts'
 
 /** The values of the command-line flags that select files. The inherited `values` is Helm's `--values`. */
 export interface FileFlags extends HelmTemplateOptions {
@@ -46,6 +51,8 @@ export interface ReadHooks {
   readonly preloadedTexts?: ReadonlyMap<string, string>
   /** If set, charts are checked for unstable fields, which are pinned in it. */
   readonly unstableFields?: UnstableFields | undefined
+  /** The custom APIs of this side of a comparison. */
+  readonly chartApis?: ChartApis | undefined
 }
 
 /** The collected manifest texts, and what was skipped. */
@@ -62,19 +69,16 @@ export interface CollectedManifests {
   readonly origins: Map<string, string>
   /** The templates of the Helm charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
+  readonly guardedCharts: GuardedChart[]
   /** Whether a subdirectory was skipped because `-R` was not given. */
   hasSkippedSubdirectories: boolean
 }
 
 /**
  * Reads the named files, and renders the named charts and kustomizations. With `recursive`, it also renders those found
- * in directories. `workspace` runs helm and kubectl and holds their temporary files. It is closed before this returns.
+ * in directories. `workspace` runs helm and kubectl and holds their temporary files.
  */
-export function collectManifests(
-  flags: FileFlags,
-  hooks: ReadHooks,
-  workspace: Workspace = createWorkspace(hooks.unstableFields),
-): CollectedManifests {
+export function collectManifests(flags: FileFlags, hooks: ReadHooks, workspace: Workspace): CollectedManifests {
   const collected: CollectedManifests = {
     files: [],
     skipped: [],
@@ -82,25 +86,34 @@ export function collectManifests(
     followedReleases: new Set(),
     origins: new Map(),
     templates: [],
+    guardedCharts: [],
     hasSkippedSubdirectories: false,
   }
   const reportRendering = (path: string): void => {
     const isSlow = true
     hooks.onProgress?.(`rendering ${path}`, isSlow)
   }
-  // Adds a file with the user's `${name}` variables replaced. The `undefined` means that there are no Flux variables.
+  // Replaces the user's `${name}` variables. The `undefined` means that there are no Flux variables.
+  const substitute = (text: string): string => substituteVariables(text, undefined, flags.variables)
   const addFile = (file: ManifestFile): void => {
-    collected.files.push({ ...file, text: substituteVariables(file.text, undefined, flags.variables) })
+    collected.files.push({ ...file, text: substitute(file.text) })
   }
   const addChart = (chart: string): void => {
     reportRendering(chart)
-    const waitForOutput = startHelmTemplate(workspace, chart, flags)
+    const allowsDownloads = flags['allow-downloads'] === true
+    const dependencies = allowsDownloads ? findUnvendoredDependencies(chart, repositoryRoot(chart)) : []
+    const source = startPreparingChart(workspace, chart, { dependencies, allowsDownloads }).waitForChart()
+    const { values = [], set = [], release = '', namespace = '' } = flags
+    const options = { values, set, release, namespace }
+    const { waitForOutput, renderGuarded } = startHelmChart(workspace, chart, source, options, allowsDownloads)
     const text = waitForOutput()
-    addFile({ name: join(chart, '(rendered)'), text, locate: createTemplateLocator(chart, text) })
+    const file = { name: join(chart, '(rendered)'), text: substitute(text), locate: createTemplateLocator(chart, text) }
+    collected.files.push(file)
+    collected.guardedCharts.push({ file, render: () => renderGuarded().map(substitute) })
     // The chart is the directory that was given, so IDs are relative to it.
     const root = chart
     collected.templates.push(...listChartTemplates(chart, root, text))
-    const usedValuesFiles = (flags.values ?? []).map((file) => resolve(file))
+    const usedValuesFiles = values.map((file) => resolve(file))
     collected.skipped.push(
       ...findExtraValuesFiles(chart, root).filter(({ name }) => !usedValuesFiles.includes(resolve(name))),
     )
@@ -108,7 +121,8 @@ export function collectManifests(
   const addKustomization = (directory: string): void => {
     reportRendering(directory)
     const allowsDownloads = flags['allow-downloads'] !== false
-    const kustomizer = createKustomizer(workspace, repositoryRoot(directory), allowsDownloads)
+    const root = repositoryRoot(directory)
+    const kustomizer = workspace.once(['-k', root], () => createKustomizer(workspace, root, allowsDownloads))
     const { waitForOutput, omittedRemotes, resourcePaths } = kustomizer.startRendering(directory)
     const text = waitForOutput()
     addFile({ name: join(directory, '(rendered)'), text, ...sourcePositionsOf({ resourcePaths }, directory) })
@@ -116,23 +130,18 @@ export function collectManifests(
     for (const { remoteRef, digest } of omittedRemotes)
       collected.skipped.push({ name: `${remoteRef} in ${directory}`, id: remoteRef, reason: 'remote', digest })
   }
-  try {
-    for (const path of flags.filename) {
-      if (!isDirectory(path))
-        addFile({
-          name: path === '-' ? 'standard input' : path,
-          text: hooks.preloadedTexts?.get(path) ?? readFileText(path),
-        })
-      else if (isChart(path)) addChart(path)
-      else if (flags.recursive)
-        addRenderedTree(workspace, scanDirectory(path, flags, collected), flags, hooks, collected)
-      else for (const file of scanDirectory(path, flags, collected).files) addFile(file)
-    }
-    for (const directory of flags.kustomize ?? []) addKustomization(directory)
-    return collected
-  } finally {
-    workspace.close()
+  for (const path of flags.filename) {
+    if (!isDirectory(path))
+      addFile({
+        name: path === '-' ? 'standard input' : path,
+        text: hooks.preloadedTexts?.get(path) ?? readFileText(path),
+      })
+    else if (isChart(path)) addChart(path)
+    else if (flags.recursive) addRenderedTree(workspace, scanDirectory(path, flags, collected), flags, hooks, collected)
+    else for (const file of scanDirectory(path, flags, collected).files) addFile(file)
   }
+  for (const directory of flags.kustomize ?? []) addKustomization(directory)
+  return collected
 }
 
 /**
@@ -161,12 +170,16 @@ function addRenderedTree(
   collected: CollectedManifests,
 ): void {
   const { namespace, variables, 'allow-downloads': allowsDownloads = false } = flags
-  const { files, skipped, problems, followedReleases, origins, valuesFiles, templates } = renderTree(workspace, tree, {
-    allowsDownloads,
-    namespace,
-    variables,
-    onProgress,
-  })
+  const { files, skipped, problems, followedReleases, origins, valuesFiles, templates, guardedCharts } = renderTree(
+    workspace,
+    tree,
+    {
+      allowsDownloads,
+      namespace,
+      variables,
+      onProgress,
+    },
+  )
   // A values file that a Flux or Argo CD object passes to Helm is neither a manifest nor skipped input.
   const isNotUsedAsValues = ({ name }: { readonly name: string }): boolean => !valuesFiles.has(resolve(name))
   const extraValuesFiles = tree.charts.flatMap((chart) => findExtraValuesFiles(chart, tree.directory))
@@ -174,6 +187,7 @@ function addRenderedTree(
   for (const entry of [...skipped, ...extraValuesFiles.filter(isNotUsedAsValues)]) collected.skipped.push(entry)
   collected.problems.push(...problems)
   for (const entry of templates) collected.templates.push(entry)
+  for (const entry of guardedCharts) collected.guardedCharts.push(entry)
   for (const name of followedReleases) collected.followedReleases.add(name)
   for (const [id, origin] of origins) collected.origins.set(id, origin)
 }

@@ -2,6 +2,8 @@
 
 import { type Input, InputError, readManifests } from '@kubewire/analysis'
 import { describeSkipped } from '@kubewire/analysis/internal'
+import { findGuardedObjects } from '../helm/guarded-objects.ts'
+import { createWorkspace, type Workspace } from '../workspace.ts'
 import { type CollectedManifests, collectManifests, type FileFlags, type ReadHooks } from './find-files.ts'
 import { validateObject } from './validate-object.ts'
 
@@ -15,8 +17,21 @@ const largeFileBytes = 1_000_000
  * manifest explains that
  */
 export function loadFiles(flags: FileFlags, hooks: ReadHooks = {}): Input {
-  const collected = collectManifests(flags, hooks)
-  const input = decodeCollectedManifests(collected, flags.namespace, hooks)
+  const workspace = createWorkspace(hooks.unstableFields, hooks.chartApis)
+  try {
+    const { collected, input } = renderAndDecode(
+      workspace,
+      () => collectManifests(flags, hooks, workspace),
+      flags.namespace,
+      hooks,
+    )
+    return requireObjects(input, collected, flags)
+  } finally {
+    workspace.close()
+  }
+}
+
+function requireObjects(input: Input, collected: CollectedManifests, flags: FileFlags): Input {
   const { skipped = [] } = input
   if (input.objects.length > 0) return input
   // An empty result is not an error if decoding reported a problem. Nor is it one if something that may contain objects
@@ -33,9 +48,28 @@ export function loadFiles(flags: FileFlags, hooks: ReadHooks = {}): Input {
   throw new InputError([`expected Kubernetes objects in ${paths}, found none`, ...hints].join('; '))
 }
 
+type RenderedManifests = Omit<CollectedManifests, 'hasSkippedSubdirectories'>
+
+/** Calls `collect` and decodes its result. Both are repeated if a chart tests for an API that the objects use. */
+export function renderAndDecode<Collected extends RenderedManifests>(
+  workspace: Workspace,
+  collect: () => Collected,
+  namespace: string | undefined,
+  hooks: ReadHooks,
+): { readonly collected: Collected; readonly input: Input } {
+  const result = workspace.chartApis.render(() => {
+    const collected = collect()
+    const input = decodeCollectedManifests(collected, namespace, hooks)
+    return { collected, input, objects: input.objects }
+  })
+  // Only a comparison, which is what collects unstable fields, needs the objects behind closed guards.
+  const guardedObjects = hooks.unstableFields ? findGuardedObjects(result.collected.guardedCharts, namespace ?? '') : []
+  return guardedObjects.length === 0 ? result : { ...result, input: { ...result.input, guardedObjects } }
+}
+
 /** Decodes and validates the manifests that were found or rendered. */
-export function decodeCollectedManifests(
-  collected: Omit<CollectedManifests, 'hasSkippedSubdirectories'>,
+function decodeCollectedManifests(
+  collected: RenderedManifests,
   namespace: string | undefined,
   hooks: ReadHooks,
 ): Input {

@@ -29,8 +29,7 @@ export function translateFluxKustomization(
     path: mayBeOtherRepository ? undefined : path,
     sourceDescription: `${path} of ${kind} ${name}`,
     isRecursive: true,
-    // The source's patterns of files to leave out. The empty string means that the repository's .sourceignore applies.
-    sourceIgnore: textOf(fieldsOf(findObject(kind, name, sourceNamespace)?.spec)['ignore']) ?? '',
+    sourceIgnore: ignorePatternsOf(findObject(kind, name, sourceNamespace)),
     namespace: textOf(targetNamespace),
     // The fields that Flux sets in the directory's kustomization.yaml before it builds it.
     kustomizeEdits: nonEmptyFields({
@@ -68,6 +67,8 @@ export function translateHelmRelease(owner: ReleaseOwner, spec: UnvalidatedField
     remoteChart: isLocal
       ? undefined
       : resolveRemoteChart(chartName, chart['version'], fieldsOf(findObject(kind, name, namespace)?.spec)),
+    ...(isLocal && { sourceIgnore: ignorePatternsOf(findObject(kind, name, namespace)) }),
+    ...(valuesFiles.length > 0 && { replacesDefaultValues: true }),
     namespace: targetNamespace ?? owner.namespace,
     postRenderers: [...renderers, metadataEdits(spec['commonMetadata'])]
       .map(nonEmptyFields)
@@ -90,6 +91,8 @@ export function translateHelmRelease(owner: ReleaseOwner, spec: UnvalidatedField
     },
   }
 }
+
+const ignorePatternsOf = (source: ReturnType<ObjectLookup>): string => textOf(fieldsOf(source?.spec)['ignore']) ?? ''
 
 /**
  * Converts the `valuesFrom` entries that have a `targetPath` into `--set` arguments, so that they override the inline

@@ -34,10 +34,12 @@ export interface Release {
   readonly includeGlob?: string | undefined
   readonly excludeGlob?: string | undefined
   /**
-   * The `spec.ignore` of a Flux source: `.gitignore` patterns, relative to the repository root. If it is `''`, the
-   * repository's `.sourceignore` file applies instead. If it is `undefined`, nothing is ignored.
+   * The `spec.ignore` of a Flux source: `.gitignore` patterns, relative to the repository root. The
+   * `.sourceignore` files apply too, unless this is `undefined`.
    */
   readonly sourceIgnore?: string | undefined
+  /** Whether `helm.valuesFiles` take the place of the chart's values.yaml, as in Flux. */
+  readonly replacesDefaultValues?: boolean
   /** Flux's `postBuild` variables. */
   readonly variables?: { readonly [name: string]: string } | undefined
   readonly helm?: {

@@ -10,6 +10,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
 import { InputError } from '@kubewire/analysis/errors'
 import { isEmpty, listOf, stringsOf, type UnvalidatedFields } from '../fields.ts'
+import { hasRemoteSchemas } from '../helm/local-schemas.ts'
 import {
   buildKustomization,
   findKustomizationFile,
@@ -17,7 +18,7 @@ import {
   type Kustomization,
   withEdits,
 } from '../kustomizations.ts'
-import { isDirectory, readFileText, readTextsAt } from '../read-file.ts'
+import { isChart, isDirectory, readFileText, readTextsAt } from '../read-file.ts'
 import { startKustomize, type WaitForOutput } from '../render.ts'
 import { readInputFiles } from '../unstable/render-twice.ts'
 import type { Workspace } from '../workspace.ts'
@@ -95,6 +96,7 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       usesHelm: kustomizations.some((kustomization) => listOf(fieldsToRender(kustomization)['helmCharts']).length > 0),
       allowsAnyPath: staysInsideRepository && !hasPlugins,
       allowsDownloads,
+      skipsSchemas: !allowsDownloads && usedFilesOf(kustomizations).filter(isChart).some(hasRemoteSchemas),
       readInputs: () => ({
         files: readInputFiles(directory, [...kustomizations.map(({ file }) => file), ...usedFilesOf(kustomizations)]),
         values: [],

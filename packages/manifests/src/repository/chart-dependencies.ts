@@ -1,13 +1,15 @@
-// Lets a chart render without downloading its dependencies. Helm fails if a dependency is not in the chart's `charts`
-// directory, and few repositories commit them. start-chart.ts therefore renders a copy without the remote ones.
-import { cpSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
+// Provides the dependencies that are not in a chart's `charts` directory. Helm fails without them, and few repositories
+// commit them. They are added to a copy of the chart, or removed from it if they may not be downloaded.
+// Source: `Manager.Build` of Helm, which Argo CD runs, and `DependencyManager.Build` of Flux's source-controller.
+import { cpSync, existsSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { Skipped } from '@kubewire/analysis'
+import { InputError, type Skipped } from '@kubewire/analysis'
 import { leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
 import { fieldsOf, listOf, textOf, type UnvalidatedFields } from '../fields.ts'
 import { isInside } from '../kustomizations.ts'
 import { isChart, isDirectory, readFileText } from '../read-file.ts'
-import { copyInto, type Workspace } from '../workspace.ts'
+import { startProgram } from '../render.ts'
+import type { Workspace } from '../workspace.ts'
 
 /** An entry of `dependencies` in Chart.yaml. */
 export interface ChartDependency {
@@ -15,10 +17,19 @@ export interface ChartDependency {
   readonly name: string
   /** For a `file://` dependency that is a chart in this repository, its directory. */
   readonly localChartPath: string | undefined
+  /** The version in Chart.lock. */
+  readonly lockedVersion: string | undefined
 }
 
-const readChartYaml = (chart: string): UnvalidatedFields =>
-  fieldsOf(parseYamlOrKeepText(readFileText(join(chart, 'Chart.yaml'))))
+const readFields = (file: string): UnvalidatedFields =>
+  existsSync(file) ? fieldsOf(parseYamlOrKeepText(readFileText(file))) : {}
+
+const readDependencies = (file: string): readonly UnvalidatedFields[] =>
+  listOf(readFields(file)['dependencies']).map(fieldsOf)
+
+/** A chart with `apiVersion: v1` lists its dependencies in requirements.yaml. */
+const dependencyFileOf = (chart: string, extension: 'yaml' | 'lock'): string =>
+  [join(chart, `requirements.${extension}`)].find(existsSync) ?? join(chart, `Chart.${extension}`)
 
 /** Returns the dependencies that are not in the chart's `charts` directory. `root` is the repository root. */
 export function findUnvendoredDependencies(chart: string, root: string): readonly ChartDependency[] {
@@ -27,42 +38,96 @@ export function findUnvendoredDependencies(chart: string, root: string): readonl
   // A dependency is either an unpacked chart, or an archive such as `redis-1.2.3.tgz` for the chart `redis`.
   const vendoredNames = (isDirectory(chartsDirectory) ? readdirSync(chartsDirectory) : []).map((entry) =>
     isChart(join(chartsDirectory, entry))
-      ? readChartYaml(join(chartsDirectory, entry))['name']
+      ? readFields(join(chartsDirectory, entry, 'Chart.yaml'))['name']
       : entry.replace(/-v?\d+\.\d+.*\.tgz$/, ''),
   )
-  return listOf(readChartYaml(chart)['dependencies'])
-    .map(fieldsOf)
+  const declared = readDependencies(dependencyFileOf(chart, 'yaml'))
+  const locked = readDependencies(dependencyFileOf(chart, 'lock'))
+  return declared
     .filter(({ name }) => !vendoredNames.includes(name))
     .map((fields) => {
       const [, local] = /^file:\/\/(.+)/.exec(String(fields['repository'])) ?? []
       const path = local === undefined ? undefined : resolve(chart, local)
       const isLocalChart = path !== undefined && isChart(path) && isInside(realpathSync(path), realpathSync(root))
-      return { fields, name: String(fields['name']), localChartPath: isLocalChart ? path : undefined }
+      // The lock has no aliases, but keeps the order of the entries for one chart.
+      const hasSameName = ({ name }: UnvalidatedFields): boolean => name === fields['name']
+      const lock = locked.filter(hasSameName)[declared.filter(hasSameName).indexOf(fields)]
+      return {
+        fields,
+        name: String(fields['name']),
+        localChartPath: isLocalChart ? path : undefined,
+        lockedVersion: textOf(lock?.['version']),
+      }
     })
 }
 
-/**
- * Copies the chart, adds the `unvendored` dependencies that are in the repository, and removes the others from
- * Chart.yaml. Returns the copy's path.
- */
-export function createOfflineChartCopy(
-  workspace: Workspace,
-  chart: string,
-  unvendored: readonly ChartDependency[],
-): string {
-  const copy = copyInto(workspace.createTempDirectory(), chart)
+/** Adds the `unvendored` dependencies that are in the repository to the copy of a chart. */
+export function addLocalDependencies(copy: string, unvendored: readonly ChartDependency[]): void {
   for (const [at, { localChartPath }] of unvendored.entries())
     if (localChartPath !== undefined)
       cpSync(localChartPath, join(copy, 'charts', `dependency-${at}`), { recursive: true, dereference: true })
-  const metadata = readChartYaml(chart)
-  const remoteNames: readonly unknown[] = unvendored
-    .filter(({ localChartPath }) => localChartPath === undefined)
-    .map(({ name }) => name)
-  const dependencies = listOf(metadata['dependencies']).filter(
-    (entry) => !remoteNames.includes(fieldsOf(entry)['name']),
-  )
-  writeFileSync(join(copy, 'Chart.yaml'), JSON.stringify({ ...metadata, dependencies }))
-  return copy
+}
+
+/** Removes dependencies from the list in the copy of a chart. */
+export function removeDependencies(copy: string, removed: readonly ChartDependency[]): void {
+  const file = dependencyFileOf(copy, 'yaml')
+  const dependencies = readDependencies(file).filter(({ name }) => !removed.some((one) => one.name === name))
+  const text = JSON.stringify({ ...readFields(file), dependencies })
+  // The copy of a read-only file is read-only.
+  rmSync(file)
+  writeFileSync(file, text)
+}
+
+/**
+ * Starts downloading dependencies in their locked versions. The result waits for the directory that has their archives.
+ *
+ * `helm dependency build` would require a `helm repo add` for each repository. So `helm dependency update` runs on an
+ * empty chart, whose dependencies allow only the locked versions. Errors name `chart`.
+ */
+export function startDependencyDownload(
+  workspace: Workspace,
+  chart: string,
+  remote: readonly ChartDependency[],
+): () => string {
+  const dependencies = remote.map(({ name, fields: { repository, version }, lockedVersion }, at) => {
+    if (textOf(repository)?.startsWith('file://') !== false)
+      throw new InputError(`the dependency ${name} of ${chart} is not a chart in this repository`)
+    return { name, alias: `dependency-${at}`, repository, version: narrowToLock(String(version ?? '*'), lockedVersion) }
+  })
+  return workspace.once(['dependencies', chart, dependencies], () => {
+    const stub = workspace.createTempDirectory()
+    const metadata = { apiVersion: 'v2', name: 'dependencies', version: '0.0.0', dependencies }
+    writeFileSync(join(stub, 'Chart.yaml'), JSON.stringify(metadata))
+    // Parallel runs would overwrite each other's index files in a shared cache.
+    const env = { HELM_REPOSITORY_CACHE: workspace.createTempDirectory() }
+    const waitForHelm = startProgram(workspace, chart, 'helm', ['dependency', 'update', stub], env)
+    return () => {
+      try {
+        waitForHelm()
+      } catch (error) {
+        const mayBeStale = remote.some(({ lockedVersion }) => lockedVersion) && /valid version/.test(String(error))
+        if (!(error instanceof InputError) || !mayBeStale) throw error
+        throw new InputError(`${error.message} If its lock file is out of date, run helm dependency update.`)
+      }
+      return join(stub, 'charts')
+    }
+  })
+}
+
+/** Returns a constraint that only the locked version meets, and none if that is outside the `declared` range. */
+function narrowToLock(declared: string, locked: string | undefined): string {
+  if (locked === undefined || locked === declared) return declared
+  return declared
+    .split('||')
+    .map((range) => `${range.trim()}, ${locked}`)
+    .join(' || ')
+}
+
+/** Returns the hash of a dependency's locked version, unless Chart.yaml names the same version. */
+export function digestLockedVersion({ fields, lockedVersion }: ChartDependency): Skipped['values'] {
+  // The path ends in `chart.version`, so that the same entry of `harmlessValues` covers both versions.
+  const isRepeated = lockedVersion === undefined || lockedVersion === fields['version']
+  return isRepeated ? {} : leafDigests({ lock: { chart: { version: lockedVersion } } })
 }
 
 /**

@@ -16,12 +16,14 @@ import { substituteVariables } from '../gitops/flux-variables.ts'
 import type { Release } from '../gitops/release.ts'
 import { mayAlterKind } from '../gitops/release-fields.ts'
 import { type ReadyRelease, ReleaseQueue } from '../gitops/release-queue.ts'
+import { buildSourceIgnoreFilter } from '../gitops/source-ignore.ts'
+import type { GuardedChart } from '../helm/guarded-objects.ts'
 import { isInside } from '../kustomizations.ts'
 import { isChart, isDirectory, readFileText } from '../read-file.ts'
 import { findUnvendoredDependencies } from './chart-dependencies.ts'
 import { displayPath, pathIdOf, type ReleasePart, type Repository, resolveReleaseSource } from './repository.ts'
 import { startChartPart } from './start-chart.ts'
-import { buildSourceIgnoreFilter, listDeployedPaths, startKustomizationPart, startRelease } from './start-release.ts'
+import { listDeployedPaths, startKustomizationPart, startRelease } from './start-release.ts'
 import { listSourceInputPaths, summarizeUnrenderedRelease } from './unrendered-content.ts'
 
 /** The result of rendering a repository. */
@@ -42,6 +44,7 @@ export interface RenderedTree {
   readonly readPaths: string[]
   /** The Helm templates of the charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
+  readonly guardedCharts: GuardedChart[]
 }
 
 /** How a repository is rendered. */
@@ -81,6 +84,7 @@ export class ReleaseRenderer {
     valuesFiles: new Set(),
     readPaths: [],
     templates: [],
+    guardedCharts: [],
   }
   readonly #queue = new ReleaseQueue()
   /** Directories and files that have been rendered or read, or that belong to the directory of a release. */
@@ -182,7 +186,9 @@ export class ReleaseRenderer {
     if (hasParameters || unevaluatedFields.length > 0) return true
     const path = resolveReleaseSource(this.#repository, release) ?? ''
     // The output also differs if Flux's ignore patterns (`spec.ignore` or `.sourceignore`) drop one of the files.
-    return listDeployedPaths(this.#repository, path, release).some(buildSourceIgnoreFilter(this.#repository, release))
+    return listDeployedPaths(this.#repository, path, release)
+      .flatMap((entry) => listSourceInputPaths(this.#repository, entry))
+      .some(buildSourceIgnoreFilter(this.#repository.root, release))
   }
 
   /** Starts all jobs in parallel, and then collects their results in order. */
@@ -314,14 +320,15 @@ export class ReleaseRenderer {
 
   /** Waits until one file, kustomization or chart is rendered, adds it to the result, and queues the releases in it. */
   #collectPart(
-    { inputPath, readPaths = [inputPath], waitForFile, skipped = [], waitForTemplates }: ReleasePart,
+    { inputPath, readPaths = [inputPath], waitForFile, skipped = [], waitForTemplates, renderGuarded }: ReleasePart,
     { variables, namespace, cluster }: Release,
     { isStandalone }: { readonly isStandalone: boolean },
   ): ManifestFile {
     const rendered = waitForFile()
+    const substitute = (text: string): string => substituteVariables(text, variables, this.#options.variables)
     const file = {
       ...rendered,
-      text: substituteVariables(rendered.text, variables, this.#options.variables),
+      text: substitute(rendered.text),
       ...(namespace === undefined ? {} : { namespace }),
       ...(cluster === undefined ? {} : { cluster }),
     }
@@ -331,6 +338,7 @@ export class ReleaseRenderer {
     this.result.readPaths.push(...readPaths)
     this.result.skipped.push(...skipped)
     this.result.templates.push(...(waitForTemplates?.() ?? []))
+    if (renderGuarded) this.result.guardedCharts.push({ file, render: () => renderGuarded().map(substitute) })
     this.#queue.add(file, inputPath)
     return file
   }

@@ -31,7 +31,9 @@ import {
 export function renderTree(workspace: Workspace, tree: ManifestTree, options: RepositoryRenderOptions): RenderedTree {
   const root = repositoryRoot(tree.directory)
   const { allowsDownloads, namespace: defaultNamespace } = options
-  const kustomizer = createKustomizer(workspace, root, allowsDownloads)
+  const kustomizer = workspace.once(['kustomizer', root, allowsDownloads], () =>
+    createKustomizer(workspace, root, allowsDownloads),
+  )
   const filesByPath = new Map(tree.files.map((file) => [resolve(file.name), file]))
   return new RepositoryDiscovery(
     { tree, filesByPath, root, workspace, kustomizer, allowsDownloads, defaultNamespace },

@@ -49,6 +49,8 @@ export interface ReleasePart {
   readonly skipped?: readonly Skipped[]
   /** For a chart: waits for the rendering, and lists its template files with whether each produced output. */
   readonly waitForTemplates?: () => NonNullable<Input['templates']>
+  /** For a chart: renders it as in clusters that serve further APIs. */
+  readonly renderGuarded?: () => readonly string[]
 }
 
 /**

@@ -8,16 +8,17 @@ import { digestOf } from '@kubewire/analysis/internal'
 import type { UnvalidatedFields } from '../fields.ts'
 import type { Release } from '../gitops/release.ts'
 import { mergeHelmValues } from '../gitops/release-values.ts'
+import { buildSourceIgnoreFilter } from '../gitops/source-ignore.ts'
 import { createTemplateLocator, listChartTemplates } from '../helm/chart-output.ts'
-import { readFileText } from '../read-file.ts'
-import { startHelmTemplate } from '../render.ts'
-import { copyInto } from '../workspace.ts'
+import { type StartedChart, startHelmChart } from '../helm/start-helm-chart.ts'
+import { isDirectory, listFilesFollowingLinks, readFileText } from '../read-file.ts'
 import {
   type ChartDependency,
-  createOfflineChartCopy,
   digestDependencyInputs,
+  digestLockedVersion,
   findUnvendoredDependencies,
 } from './chart-dependencies.ts'
+import { startChartDownload, startPreparingChart } from './prepare-chart.ts'
 import {
   displayPath,
   pathIdOf,
@@ -29,22 +30,44 @@ import {
 
 /** Starts rendering a chart. `directory` is undefined for a remote chart. */
 export function startChartPart(repository: Repository, directory: string | undefined, release: Release): ReleasePart {
-  const { workspace, kustomizer, tree } = repository
+  const { workspace, kustomizer, tree, root, allowsDownloads } = repository
   const { helm, remoteChart, postRenderers = [] } = release
-  const repositoryValuesFiles = resolveValuesFiles(repository, release)
+  const inputPath = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
+  const isIgnored = buildSourceIgnoreFilter(root, release)
+  const repositoryValuesFiles = resolveValuesFiles(repository, release, isIgnored)
   const inlineValuesFiles = (helm?.values ?? []).map((text) => workspace.writeTempFile('values.yaml', text))
   const valuesFiles = [...repositoryValuesFiles, ...inlineValuesFiles]
-  const { source, missingDependencies } =
-    directory === undefined ? { source: undefined, missingDependencies: [] } : prepareLocalChart(repository, directory)
+  const defaultsFile = join(inputPath, 'values.yaml')
+  const dropsDefaults = release.replacesDefaultValues === true && !repositoryValuesFiles.includes(defaultsFile)
+  // `addDirectoryToTree` is set only when rendering an environment of kubewire.yaml. Only then is a chart rendered
+  // without the dependencies that it would have to download.
+  const providesDependencies =
+    directory !== undefined && (allowsDownloads || repository.addDirectoryToTree !== undefined)
+  const dependencies = providesDependencies ? findUnvendoredDependencies(directory, root) : []
+  const ignoredFiles = directory === undefined ? [] : listFilesFollowingLinks(inputPath).filter(isIgnored)
+  if (ignoredFiles.includes(isDirectory(inputPath) ? join(inputPath, 'Chart.yaml') : inputPath))
+    throw new InputError('its source ignores its chart')
+  const name = directory ?? release.name
   const namespace = helm?.namespace ?? release.namespace ?? repository.defaultNamespace ?? ''
   const chartOptions = { ...helm, values: valuesFiles, namespace }
-  const waitForHelm = startHelmTemplate(workspace, directory ?? release.name, chartOptions, remoteChart ?? source)
+  const prepared =
+    directory === undefined && remoteChart !== undefined
+      ? startChartDownload(workspace, remoteChart)
+      : startPreparingChart(workspace, name, { dependencies, allowsDownloads, ignoredFiles, dropsDefaults })
+  const startHelm = (): StartedChart =>
+    startHelmChart(workspace, name, prepared.waitForChart(), chartOptions, allowsDownloads)
+  // Waiting for a download here would keep the other releases from starting theirs.
+  let started = prepared.isDownloading ? undefined : startHelm()
+  const chart = (): StartedChart => {
+    started ??= startHelm()
+    return started
+  }
+  const waitForHelm = (): string => chart().waitForOutput()
   // A post-renderer is a set of kustomization fields, which is applied to the chart's output.
   const postRender = (text: string, fields: UnvalidatedFields): string => {
     const resource = workspace.writeTempFile('chart.yaml', text)
     return kustomizer.startRendering(dirname(resource), { ...fields, resources: [basename(resource)] }).waitForOutput()
   }
-  const inputPath = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
   const waitForFile = (): ManifestFile => {
     const text = postRenderers.reduce(postRender, waitForHelm())
     const rendered = renderedFile(repository, inputPath, text)
@@ -56,13 +79,16 @@ export function startChartPart(repository: Repository, directory: string | undef
   }
   // A dependency that is missing from `charts/` is still rendered if it is elsewhere in the repository.
   // The others are reported as skipped.
-  const skipped = missingDependencies
-    .filter(({ localChartPath }) => localChartPath === undefined)
-    .flatMap((dependency) => describeSkippedDependency(repository, release, dependency, inputPath, valuesFiles) ?? [])
+  const allValuesFiles = dropsDefaults ? valuesFiles : [defaultsFile, ...valuesFiles]
+  const skipped = dependencies
+    .filter(({ localChartPath }) => localChartPath === undefined && !allowsDownloads)
+    .flatMap(
+      (dependency) => describeSkippedDependency(repository, release, dependency, inputPath, allValuesFiles) ?? [],
+    )
   const readPaths = [
     inputPath,
     ...repositoryValuesFiles,
-    ...missingDependencies.flatMap(({ localChartPath }) => localChartPath ?? []),
+    ...dependencies.flatMap(({ localChartPath }) => localChartPath ?? []),
   ]
   return {
     inputPath,
@@ -70,16 +96,24 @@ export function startChartPart(repository: Repository, directory: string | undef
     waitForFile,
     skipped,
     waitForTemplates: () => listChartTemplates(inputPath, tree.directory, waitForHelm()),
+    renderGuarded: () =>
+      chart()
+        .renderGuarded()
+        .map((text) => postRenderers.reduce(postRender, text)),
   }
 }
 
 /** Returns the absolute paths of a release's values files. A missing one throws, unless the release ignores those. */
-function resolveValuesFiles(repository: Repository, { helm, ignoresMissingFiles }: Release): readonly string[] {
+function resolveValuesFiles(
+  repository: Repository,
+  { helm, ignoresMissingFiles }: Release,
+  isIgnored: (file: string) => boolean,
+): readonly string[] {
   return (helm?.valuesFiles ?? []).flatMap((path) => {
     const file = resolveInRepository(repository, path)
-    if (file === undefined && !ignoresMissingFiles)
-      throw new InputError(`the values file ${path} is not in this repository`)
-    return file ?? []
+    if (file !== undefined && !isIgnored(file)) return file
+    if (ignoresMissingFiles) return []
+    throw new InputError(`the values file ${path} is ${file ? 'ignored by its source' : 'not in this repository'}`)
   })
 }
 
@@ -94,41 +128,16 @@ function describeSkippedDependency(
   chart: string,
   valuesFiles: readonly string[],
 ): Skipped | undefined {
-  const texts = [join(chart, 'values.yaml'), ...valuesFiles].filter((path) => existsSync(path)).map(readFileText)
+  const texts = valuesFiles.filter((path) => existsSync(path)).map(readFileText)
   const setArguments = [...(helm?.set ?? []), ...(helm?.setString ?? [])]
   const digests = digestDependencyInputs(dependency, mergeHelmValues(texts), setArguments)
   if (digests === undefined) return undefined
   const name = `chart ${dependency.name} in ${pathIdOf(repository, chart)}`
-  return { name, reason: 'remote', digest: digestOf(digests), values: digests }
-}
-
-/**
- * Prepares a local chart for rendering with or without its dependencies. `source` is a copy to render instead of the
- * chart, if one is needed. `missingDependencies` lists the dependencies that are neither in the chart's `charts`
- * directory nor downloaded.
- */
-function prepareLocalChart(
-  { workspace, root, allowsDownloads, addDirectoryToTree }: Repository,
-  directory: string,
-): {
-  readonly source: Parameters<typeof startHelmTemplate>[3]
-  readonly missingDependencies: readonly ChartDependency[]
-} {
-  // Fetching dependencies writes into the chart, so work on a copy.
-  if (allowsDownloads)
-    return {
-      source: { chart: copyInto(workspace.createTempDirectory(), directory), updatesDependencies: true },
-      missingDependencies: [],
-    }
-  // `addDirectoryToTree` is set only when rendering an environment of kubewire.yaml. In that case, render the chart
-  // without the dependencies that it would have to download. Otherwise, render it unchanged.
-  const isEnvironment = addDirectoryToTree !== undefined
-  const missingDependencies = isEnvironment ? findUnvendoredDependencies(directory, root) : []
+  // Users store `digest` in test snapshots, so it does not cover the lock.
   return {
-    source:
-      missingDependencies.length > 0
-        ? { chart: createOfflineChartCopy(workspace, directory, missingDependencies) }
-        : undefined,
-    missingDependencies,
+    name,
+    reason: 'remote',
+    digest: digestOf(digests),
+    values: { ...digests, ...digestLockedVersion(dependency) },
   }
 }

@@ -42,9 +42,24 @@ describe('of a plain directory', () => {
       'a c',
     ],
     [
-      'the ignore field of its source replaces that file',
+      'the ignore field of its source adds to that file',
       [fluxKustomization(), ignoring('/apps/more')],
       { '.sourceignore': 'b.yaml' },
+      'a',
+    ],
+    ['and has the last word', [fluxKustomization(), ignoring('!b.yaml')], { '.sourceignore': 'b.yaml' }, 'a b c'],
+    ['a nested .sourceignore applies below it', fluxKustomization(), { 'apps/more/.sourceignore': '*.yaml' }, 'a b'],
+    ['its patterns start there', fluxKustomization(), { 'apps/.sourceignore': '# x\r\n/a.yaml\r\n/c.yaml\r\n' }, 'b c'],
+    [
+      'a file of an ignored directory can be included',
+      fluxKustomization(),
+      { '.sourceignore': '/*\n!/apps/more/' },
+      'c',
+    ],
+    [
+      'a kustomization in an ignored directory is left out',
+      fluxKustomization(),
+      { '.sourceignore': 'more/', 'apps/more/kustomization.yaml': 'resources: [c.yaml]' },
       'a b',
     ],
     ['Argo CD does not read it', argoApplication(), { '.sourceignore': 'b.yaml' }, 'c shop/a shop/b'],
@@ -173,12 +188,6 @@ describe('of a chart', () => {
     ])
   })
 
-  it('dependencies are fetched only if that is allowed, and into a copy', () => {
-    const [offline, online] = [{}, downloads].map((values) => helmOf({}, values).args)
-    expect([offline.includes('--dependency-update'), offline.at(-1)]).toEqual([false, 'chart'])
-    expect([online.includes('--dependency-update'), online.at(-1)]).toEqual([true, expect.stringMatching(/.chart$/)])
-  })
-
   it('a remote one is rendered if downloads are allowed', () => {
     const { services, runs, files } = collectWithFakePrograms({ 'r.yaml': [remoteHelmRelease(), far] }, downloads)
     expect([services, files.at(-1).id]).toEqual(['default/packaged', 'HelmRelease-default-web/(rendered)'])
@@ -272,4 +281,29 @@ it('outside the directory that was named, a kustomization is rendered and a plai
     services: 'c',
     skipped: [{ name: 'Kustomization default/apps', why: expect.stringContaining('./apps') }],
   })
+})
+
+it.each([
+  ['a.yaml', ['release Kustomization default/apps']],
+  ['*.md', []],
+])('with %s in .sourceignore, a kustomization that lists a.yaml gives the skipped entries %j', (pattern, skipped) => {
+  const files = { 'apps/a.yaml': service('a'), 'apps/kustomization.yaml': 'resources: [a.yaml]', 'apps/a.md': '' }
+  const found = collectWithFakePrograms({ ...files, '.sourceignore': pattern, 'r.yaml': fluxKustomization() })
+  expect(found.skipSummaries).toEqual(skipped)
+})
+
+it.each([
+  ['b.yaml', 'default/a'],
+  ['*.md', 'default/a default/b'],
+  ['/chart', ''],
+])("with %s in .sourceignore, a HelmRelease's chart gives the Services '%s'", (pattern, services) => {
+  const files = {
+    'chart/Chart.yaml': 'name: web',
+    'chart/README.md': '',
+    'chart/templates/a.yaml': service('a'),
+    'chart/templates/b.yaml': service('b'),
+  }
+  expect(collectWithFakePrograms({ ...files, '.sourceignore': pattern, 'r.yaml': helmRelease() }).services).toBe(
+    services,
+  )
 })

@@ -6,22 +6,15 @@ import { existsSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
 import { digestOf, leafDigests } from '@kubewire/analysis/internal'
-import ignore from 'ignore'
 import { stringsOf, type UnvalidatedFields } from '../fields.ts'
 import { matchesGlob } from '../gitops/argo.ts'
 import { readArgoImageOverrides } from '../gitops/argo-overrides.ts'
 import type { Release } from '../gitops/release.ts'
+import { buildSourceIgnoreFilter } from '../gitops/source-ignore.ts'
 import { isInside } from '../kustomizations.ts'
 import { sourcePositionsOf } from '../kustomize/kustomizer.ts'
-import { isChart, isDirectory, readFileText } from '../read-file.ts'
-import {
-  displayPath,
-  pathIdOf,
-  type ReleasePart,
-  type Repository,
-  renderedFile,
-  resolveInRepository,
-} from './repository.ts'
+import { isChart, isDirectory } from '../read-file.ts'
+import { displayPath, pathIdOf, type ReleasePart, type Repository, renderedFile } from './repository.ts'
 import { startChartPart } from './start-chart.ts'
 
 /**
@@ -46,18 +39,6 @@ export function listDeployedPaths(
     .filter((file) => (isRecursive ? isInside(file, path) : dirname(file) === path))
     .filter((file) => !outermost.some((directory) => isInside(file, directory)))
   return [...outermost, ...plainFiles]
-}
-
-/**
- * Returns a predicate for the absolute paths that a Flux source ignores, by its `spec.ignore` or else by
- * `.sourceignore`.
- */
-export function buildSourceIgnoreFilter(repository: Repository, { sourceIgnore }: Release): (path: string) => boolean {
-  // `sourceIgnore` is undefined unless the release is a Flux Kustomization, and empty if its source has no
-  // `spec.ignore`.
-  const file = sourceIgnore === undefined ? undefined : resolveInRepository(repository, '.sourceignore')
-  const patterns = ignore({ ignorecase: false }).add(sourceIgnore || (file ? readFileText(file) : ''))
-  return (path) => patterns.ignores(relative(repository.root, path))
 }
 
 /**
@@ -110,16 +91,20 @@ export function startKustomizationPart(
   )
   if (components.some((entry) => !isInside(resolve(directory, entry), repository.root)))
     throw new InputError('a component is outside the repository')
+  const roots = ['.', ...components, ...stringsOf(generatedFields?.['resources'])].map((entry) =>
+    resolve(directory, entry),
+  )
+  const readPaths = roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.inputPathsOf(path) : path))
+  const isIgnored = buildSourceIgnoreFilter(repository.root, release)
+  const ignoredFile = readPaths.find((path) => isIgnored(path) && !isDirectory(path))
+  if (ignoredFile !== undefined) throw new InputError(`its source ignores ${relative(repository.root, ignoredFile)}`)
   const { waitForOutput, omittedRemotes, resourcePaths } = repository.kustomizer.startRendering(
     directory,
     kustomizeEdits && { ...kustomizeEdits, ...generatedFields, components },
   )
-  const roots = ['.', ...components, ...stringsOf(generatedFields?.['resources'])].map((entry) =>
-    resolve(directory, entry),
-  )
   return {
     inputPath: resolve(directory),
-    readPaths: roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.inputPathsOf(path) : path)),
+    readPaths,
     waitForFile: () => ({
       ...renderedFile(repository, directory, waitForOutput()),
       ...sourcePositionsOf({ resourcePaths }, displayPath(repository, directory)),
@@ -148,7 +133,12 @@ function startPlainDirectoryParts(repository: Repository, path: string, release:
   if (!isInside(path, resolve(tree.directory)))
     throw new InputError(`${release.path} is outside the directory that was named`)
   const { includeGlob = '*', excludeGlob } = release
-  const isIgnored = buildSourceIgnoreFilter(repository, release)
+  const isIgnoredFile = buildSourceIgnoreFilter(repository.root, release)
+  // A kustomization that is only partly ignored fails to render.
+  const isIgnored = (entry: string): boolean =>
+    filesByPath.has(entry)
+      ? isIgnoredFile(entry)
+      : repository.kustomizer.inputPathsOf(entry).every((input) => !isInside(input, entry) || isIgnoredFile(input))
   const contents = listDeployedPaths(repository, path, release).filter((entry) => {
     const name = relative(path, entry)
     const isExcluded = excludeGlob !== undefined && matchesGlob(excludeGlob, name)

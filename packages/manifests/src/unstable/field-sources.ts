@@ -19,7 +19,9 @@ export interface RenderInputs {
   readonly set: readonly string[]
   /** What every field depends on, such as the release name or the version of a remote chart. */
   readonly parameters: unknown
-  /** Whether some templates are downloaded, and so are not in `files`. */
+  /** The templates of a downloaded chart, which are not in `files`. */
+  readonly downloadedTexts?: readonly string[]
+  /** Whether kustomize may download templates, which are then unknown. */
   readonly isRemote: boolean
 }
 
@@ -34,8 +36,8 @@ const chartVersionKeys = ['version', 'appVersion']
 
 const calls = (text: string, pattern: RegExp): boolean => actionsOf(text).some((one) => pattern.test(one))
 
-function mayCall({ files, values, set, isRemote }: RenderInputs, pattern: RegExp): boolean {
-  return isRemote || [...files.values(), ...values, ...set].some((text) => calls(text, pattern))
+function mayCall({ files, downloadedTexts = [], values, set, isRemote }: RenderInputs, pattern: RegExp): boolean {
+  return isRemote || [...files.values(), ...downloadedTexts, ...values, ...set].some((text) => calls(text, pattern))
 }
 
 export const mayReadClock = (inputs: RenderInputs): boolean => mayCall(inputs, clockCall)

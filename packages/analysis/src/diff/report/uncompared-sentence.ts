@@ -14,6 +14,10 @@ const reasonByTitle = new Map([
     'labels that other policies may select by that differ',
     'A policy that Kubewire does not evaluate may select by this label',
   ],
+  [
+    'objects that charts render for other APIs that differ',
+    'A chart renders this only if the cluster serves an API that no other object uses',
+  ],
   ['annotations that other controllers act on that differ', 'Another controller acts on this annotation'],
   ['objects with several definitions that differ', 'The files define this more than once'],
   ['changed files that nothing renders', 'No environment renders this'],

@@ -12,6 +12,7 @@ import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { classifyChangedTemplates } from './changed-templates.ts'
 import { type ChangedValues, compareDigests, type NamedDigests, titledListLines } from './changed-values.ts'
+import { guardedDigests } from './guarded-objects.ts'
 import { proxySettings } from './known-proxies.ts'
 import { comparableContentOf, toWholeContentDigest } from './not-modelled.ts'
 import { vendorAnnotationChanges } from './object-values.ts'
@@ -74,6 +75,7 @@ export function findUncomparedChanges([before, wholeAfter]: readonly [Input, Inp
       title,
       ...compareDigests(digestsIn(before, allObjects), digestsIn(after, allObjects), before.harmlessValues),
     })),
+    { title: 'objects that charts render for other APIs', ...compareDigests(...guardedDigests(before, after)) },
     { title: 'annotations that other controllers act on', ...vendorAnnotationChanges(before, after) },
   ]
   // Templates are compared only if both sides have charts.

@@ -1,0 +1,402 @@
+// Charts render as Helm, Flux and Argo CD deploy them. With the real helm, and a chart repository on loopback.
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { Worker } from 'node:worker_threads'
+import { isInstalled } from '@kubewire/manifests/internal'
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { runCli } from '../run-cli.ts'
+
+const hasRenderers = isInstalled('helm') && isInstalled('kubectl')
+const scratch = mkdtempSync(join(tmpdir(), 'charts-'))
+afterAll(() => rmSync(scratch, { recursive: true }))
+
+const print = (content) =>
+  typeof content === 'string' || Buffer.isBuffer(content)
+    ? content
+    : [content]
+        .flat(2)
+        .map((one) => `${JSON.stringify(one)}\n`)
+        .join('---\n')
+function repository(files, directory = mkdtempSync(join(scratch, 'side-'))) {
+  for (const [name, content] of Object.entries({ '.git/HEAD': '', ...files })) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true })
+    writeFileSync(join(directory, name), print(content))
+  }
+  return directory
+}
+
+/** The exit code, and then all output. */
+async function run(...args) {
+  const written = []
+  const write = (text) => written.push(text)
+  const code = await runCli(args, { writeStdout: write, writeStderr: write })
+  return `${code} ${written.join('')}`
+}
+const failOn = ['exposed', 'lostProtections', 'cut', 'opened', 'notCompared']
+const diff = (before, after, ...flags) =>
+  run('diff', repository(before), repository({ ...before, ...after }), `--fail-on=${failOn}`, ...flags)
+const helm = (cwd, ...args) => execFileSync('helm', args, { cwd, stdio: 'pipe' })
+
+const object = (apiVersion, kind, name, spec) => ({ apiVersion, kind, metadata: { name }, spec })
+const service = (name, port = 80, more = {}) =>
+  object('v1', 'Service', name, { selector: { app: name }, ports: [{ port, targetPort: 8080 }], ...more })
+const deployment = (name, image = 'a:1', labels = {}) =>
+  object('apps/v1', 'Deployment', name, {
+    selector: { matchLabels: { app: name } },
+    template: {
+      metadata: { labels: { app: name, ...labels } },
+      spec: { containers: [{ name, image, ports: [{ containerPort: 8080 }] }] },
+    },
+  })
+const app = (name, port) => [service(name, port), deployment(name)]
+const ingress = (path = '/') =>
+  object('networking.k8s.io/v1', 'Ingress', 'web', {
+    ingressClassName: 'nginx',
+    rules: [
+      {
+        host: 'web.example.org',
+        http: { paths: [{ path, pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }] },
+      },
+    ],
+  })
+const chart = (directory, metadata, template, values = {}) => ({
+  [`${directory}/Chart.yaml`]: { apiVersion: 'v2', name: directory, version: '1.0.0', ...metadata },
+  [`${directory}/values.yaml`]: values,
+  [`${directory}/templates/all.yaml`]: template,
+})
+const config = (sources, harmlessValues = []) => ({
+  'kubewire.yaml': { environments: { prod: { sources } }, diff: { failOn, harmlessValues } },
+})
+const helmRelease = (spec, values = {}) =>
+  object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', 'web', { chart: { spec }, values })
+
+describe.runIf(hasRenderers)('with a chart repository', () => {
+  const served = join(scratch, 'served')
+  const requestLog = join(scratch, 'requests')
+  const requests = () => readFileSync(requestLog, 'utf8')
+  let url = ''
+  let stopServer = () => {}
+  const useOwnHelmHome = () => {
+    for (const name of ['CACHE', 'CONFIG', 'DATA']) vi.stubEnv(`HELM_${name}_HOME`, join(scratch, 'helm'))
+  }
+  beforeAll(async () => {
+    useOwnHelmHome()
+    // Rendering blocks this thread.
+    const server = new Worker(
+      `const { appendFileSync, readFile } = require('node:fs')
+      const { parentPort, workerData: [served, requestLog] } = require('node:worker_threads')
+      const server = require('node:http').createServer(({ url }, response) => {
+        appendFileSync(requestLog, url)
+        readFile(served + url, (error, bytes) => response.writeHead(error ? 404 : 200).end(bytes))
+      }).listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port))`,
+      { eval: true, execArgv: [], workerData: [served, requestLog] },
+    )
+    stopServer = () => server.terminate()
+    url = `http://127.0.0.1:${(await once(server, 'message'))[0]}`
+    const versions = { '1.0.0': 80, '1.0.1': 80, '1.1.0': 5432 }
+    for (const [version, port] of Object.entries(versions)) {
+      const template = print(app('db', port)).replaceAll('"db"', '"{{ .Chart.Name }}"')
+      const files = chart('db', { version }, `${template}---\n${print(service('edge', 80, { type: 'NodePort' }))}`)
+      helm(repository(files), 'package', 'db', '-d', served)
+    }
+    helm(served, 'repo', 'index', '.')
+    writeFileSync(join(served, 'schema.json'), '{}')
+  })
+  beforeEach(() => {
+    useOwnHelmHome()
+    writeFileSync(requestLog, '')
+  })
+  afterAll(() => stopServer())
+
+  const umbrella = (...dependencies) => ({
+    ...chart(
+      'web',
+      { dependencies: dependencies.map((one) => ({ name: 'db', version: '1.x.x', repository: url, ...one })) },
+      app('web'),
+    ),
+    ...config([{ chart: 'web' }]),
+  })
+  const lock = (versions, generated = '2026-01-01T00:00:00Z') => ({
+    'web/Chart.lock': {
+      dependencies: versions.map((version) => ({ name: 'db', repository: url, version })),
+      generated,
+    },
+  })
+  const toDb = (files, host, ...flags) =>
+    run('explain', `http://${host}`, '--from=deploy/default/web', '-f', join(repository(files), 'web'), ...flags)
+
+  describe('dependencies', () => {
+    it('are downloaded in the locked version, and leave no file behind', async () => {
+      const directory = repository({ ...umbrella({}), ...lock(['1.0.0']) })
+      const listed = readdirSync(directory, { recursive: true })
+      const temporary = mkdtempSync(join(scratch, 'tmp-'))
+      vi.stubEnv('TMPDIR', temporary)
+      expect(await run('lint', '-f', join(directory, 'web'), '--allow-downloads')).toMatch(/^0/)
+      expect(requests().match(/db-[\d.]+tgz/g)).toEqual(['db-1.0.0.tgz'])
+      expect([readdirSync(directory, { recursive: true }), readdirSync(temporary)]).toEqual([listed, []])
+    })
+
+    it('are downloaded in the newest version without a lock', async () => {
+      expect(await toDb(umbrella({}), 'db:5432', '--allow-downloads')).toMatch(/^0/)
+    })
+
+    it('have their own locked versions under aliases, beside one with file://', async () => {
+      const files = {
+        ...umbrella(
+          { alias: 'old' },
+          { name: 'cache', repository: 'file://../cache' },
+          { alias: 'new', version: '~1.1' },
+        ),
+        ...lock(['1.0.0', '1.1.0']),
+        ...chart('cache', {}, app('cache')),
+      }
+      for (const host of ['old', 'new:5432', 'cache'])
+        expect(await toDb(files, host, '--allow-downloads'), host).toMatch(/^0/)
+    })
+
+    it('are read from requirements.yaml and requirements.lock', async () => {
+      const files = {
+        ...chart('web', { apiVersion: 'v1' }, app('web')),
+        'web/requirements.yaml': { dependencies: [{ name: 'db', version: '1.x.x', repository: url }] },
+        'web/requirements.lock': lock(['1.0.0'])['web/Chart.lock'],
+      }
+      expect(await toDb(files, 'db', '--allow-downloads')).toMatch(/^0/)
+    })
+
+    it.each([
+      ['a lock outside the range', { version: '~1.1' }, /^3.*helm dependency update/s],
+      [
+        'a file:// path outside the repository',
+        { repository: 'file://../../db' },
+        /^3.*not a chart in this repository/s,
+      ],
+    ])('fail with %s', async (_, dependency, result) => {
+      expect(await toDb({ ...umbrella(dependency), ...lock(['1.0.0']) }, 'db', '--allow-downloads')).toMatch(result)
+    })
+
+    it.each([
+      ['1.1.0', /^1.*fails because of: .*cut/s],
+      ['1.0.1', /^0/],
+    ])('are compared with downloads when the lock moves to %s', async (version, result) => {
+      expect(await diff({ ...umbrella({}), ...lock(['1.0.0']) }, lock([version]), '--allow-downloads')).toMatch(result)
+    })
+
+    it.each([
+      ['a new version', () => lock(['1.1.0']), [], /^1.*lock\.chart\.version/s],
+      ['a new time', () => lock(['1.0.0'], '2026-02-02T00:00:00Z'), [], /^0/],
+      ['a new version, with chart.version trusted', () => lock(['1.1.0']), ['chart.version'], /^0/],
+    ])('without downloads, a lock with %s', async (_, edit, harmless, result) => {
+      const before = { ...umbrella({}), ...lock(['1.0.0']), ...config([{ chart: 'web' }], harmless) }
+      expect(await diff(before, edit())).toMatch(result)
+      expect(requests()).toBe('')
+    })
+
+    it('do not hide a template that prints no object', async () => {
+      const files = { ...umbrella({}), 'web/templates/text.yaml': 'some text' }
+      expect(await run('lint', '-f', join(repository(files), 'web'), '--allow-downloads')).toMatch(/^3/)
+    })
+  })
+
+  describe("a schema's remote $ref", () => {
+    const schema = (more) => ({
+      properties: { far: { $ref: `${url}/schema.json` }, port: { type: 'integer' } },
+      ...more,
+    })
+    const web = (values, more) => ({ ...chart('web', {}, app('web'), values), 'web/values.schema.json': schema(more) })
+    const lint = (files, path = 'web', ...flags) => run('lint', '-R', '-f', join(repository(files), path), ...flags)
+    const packaged = () => {
+      const directory = repository(web({ port: 80 }))
+      helm(directory, 'package', 'web')
+      return readFileSync(join(directory, 'web-1.0.0.tgz'))
+    }
+
+    it.each([
+      ['a chart', () => lint(web({ port: 80 })), /^0/],
+      ['a chart with a wrong value', () => lint(web({ port: 'http' })), /^3.*port/s],
+      ['oneOf', () => lint(web({}, { oneOf: [{ $ref: `${url}/a.json` }, { type: 'object' }] })), /^0/],
+      [
+        'a relative reference',
+        () => lint(web({}, { $id: `${url}/own.json`, properties: { a: { $ref: 'b.json' } } })),
+        /^0/,
+      ],
+      [
+        'a packaged subchart',
+        () => lint({ ...chart('top', {}, ''), 'top/charts/web-1.0.0.tgz': packaged() }, 'top'),
+        /^0/,
+      ],
+      [
+        "a kustomization's chart",
+        () => lint({ ...web({}), 'kustomization.yaml': 'helmGlobals: {chartHome: .}\nhelmCharts: [{name: web}]' }, '.'),
+        /^0/,
+      ],
+    ])('is not fetched for %s', async (_, command, result) => {
+      expect(await command()).toMatch(result)
+      expect(requests()).toBe('')
+    })
+
+    it('is fetched with --allow-downloads', async () => {
+      expect(await lint(web({}), 'web', '--allow-downloads')).toMatch(/^0/)
+      expect(requests()).toContain('/schema.json')
+    })
+  })
+
+  describe('init --ci', () => {
+    const cluster = (version, values) => ({
+      'cluster/all.yaml': [
+        object('source.toolkit.fluxcd.io/v1', 'HelmRepository', 'far', { url }),
+        helmRelease({ chart: 'db', version, sourceRef: { kind: 'HelmRepository', name: 'far' } }, values),
+        app('web'),
+      ],
+    })
+    const installFrom = `--install-from=https://git.example/kubewire#${'a'.repeat(40)}`
+
+    it('counts the unread releases, and suggests the flag', async () => {
+      expect(await run('init', '--ci', installFrom, '--dry-run', repository(cluster('1.0.0')))).toMatch(
+        /^0.*stay unread: 1\..*init --ci --allow-downloads/s,
+      )
+    })
+
+    it('with --allow-downloads makes diff and --accept compare what versions render', async () => {
+      const [before, after] = [repository(cluster('1.0.0')), repository(cluster('1.0.0'))]
+      for (const side of [before, after])
+        expect(await run('init', '--ci', installFrom, '--allow-downloads', side)).toMatch(/^0(?!.*stay unread)/s)
+      expect(requests()).toBe('')
+      const workflow = readFileSync(join(after, '.github/workflows/kubewire.yml'), 'utf8')
+      const [, flags] = / diff .* HEAD (.*) \| tee/.exec(workflow)
+      const check = () => run('diff', before, after, ...flags.split(' '))
+      repository(cluster('1.0.1', { backup: 'daily' }), after)
+      expect(await check()).toMatch(/^0/)
+      repository(cluster('1.1.0'), after)
+      expect(await check()).toMatch(/^1.*Cut/s)
+      expect(await run('init', '--accept', before, after)).toMatch(/^0.*cut in/s)
+      expect(await check()).toMatch(/^0/)
+    })
+  })
+})
+
+describe.runIf(hasRenderers)('a guard for a custom API', () => {
+  const gatewayApi = 'gateway.networking.k8s.io/v1'
+  const gateway = object(gatewayApi, 'Gateway', 'edge', {
+    gatewayClassName: 'kubewire',
+    listeners: [{ name: 'http', port: 80, protocol: 'HTTP' }],
+  })
+  const route = object(gatewayApi, 'HTTPRoute', 'web', {
+    parentRefs: [{ name: 'edge' }],
+    hostnames: ['web.example.org'],
+    rules: [{ matches: [{ path: { value: '{{ .Values.a }}' } }], backendRefs: [{ name: 'web', port: 80 }] }],
+  })
+  const has = (api) => `.Capabilities.APIVersions.Has "${api}"`
+  const guarded = (test, then, otherwise = '') =>
+    `${print(app('web'))}---\n{{ if ${test} }}\n${print(then)}{{ else }}\n${print(otherwise)}{{ end }}\n`
+  const files = (template, a, others = []) => ({
+    ...chart('web', {}, template, { a, api: gatewayApi }),
+    'others.yaml': [service('other'), others],
+    ...config([{ chart: 'web' }, { file: 'others.yaml' }]),
+  })
+  const withValue = (a) => ({ 'web/values.yaml': { a, api: gatewayApi } })
+  const explain = (repositoryFiles) => {
+    const directory = repository(repositoryFiles)
+    return run('explain', 'http://web.example.org/shop', '-f', `${directory}/web`, '-f', `${directory}/others.yaml`)
+  }
+
+  it.each([has(gatewayApi), has(`${gatewayApi}/HTTPRoute`), '.Capabilities.APIVersions.Has .Values.api'])(
+    '%s is open beside a Gateway',
+    async (test) => {
+      const before = files(guarded(test, route), '/shop', gateway)
+      expect(await diff(before, withValue('/'))).toMatch(/^1.*fails because of: exposed\n/s)
+    },
+  )
+
+  it.each([
+    ['HTTPRoute', gateway],
+    ['Ingress', []],
+  ])('lets a chart choose its %s', async (kind, others) => {
+    const result = await explain(files(guarded(has(gatewayApi), route, ingress()), '/shop', others))
+    expect(result).toMatch(new RegExp(`^0.*${kind} default/web`, 's'))
+  })
+
+  it('is open if the chart fails without it', async () => {
+    const template = guarded(has(gatewayApi), route, '{{ fail "no Gateway API" }}')
+    expect(await explain(files(template, '/shop', gateway))).toMatch(/^0/)
+    expect(await explain(files(`${template}{{ fail "broken" }}`, '/shop', gateway))).toMatch(/^3/)
+  })
+
+  const value = '{{ .Values.a }}'
+  const cilium = object('cilium.io/v2', 'CiliumNetworkPolicy', 'web', { ingress: [{ fromCIDR: [value] }] })
+  const monitoring = 'monitoring.coreos.com/v1'
+
+  it.each([
+    ['a route', guarded(has(gatewayApi), route), 1],
+    ["Cilium's policy", guarded(has('cilium.io/v2'), cilium), 1],
+    ['the second of two choices', guarded(has('cilium.io/v2'), service('a'), guarded(has(gatewayApi), route)), 1],
+    ['a field of a Service', guarded(has(monitoring), service('a', 80, { selector: { app: value } }), service('a')), 1],
+    ['a Pod label', guarded(has(monitoring), deployment('a', 'a:1', { tier: value })), 1],
+    ['an image', guarded(has(monitoring), deployment('a', value)), 0],
+    ['a ServiceMonitor', guarded(has(monitoring), object(monitoring, 'ServiceMonitor', 'a', { jobLabel: value })), 0],
+    ['a new Service for metrics', guarded(`and (eq .Values.a "b") (${has(monitoring)})`, service('metrics')), 0],
+    ['an Ingress of a removed API', guarded(has('networking.k8s.io/v1beta1/Ingress'), ingress(`/${value}`)), 0],
+  ])('that is closed, with a change of %s behind it', async (_, template, code) => {
+    const result = await diff(files(template, 'a'), withValue('b'))
+    expect(result).toMatch(code === 0 ? /^0/ : /^1.*charts render for other APIs.*because of: notCompared\n/s)
+  })
+
+  it('that is closed ties an accepted change to the value behind it', async () => {
+    const initial = files(guarded(has('cilium.io/v2'), cilium), 'a')
+    const [before, after] = [repository(initial), repository({ ...initial, ...withValue('b') })]
+    const check = () => run('diff', before, after, '--accepted=kubewire-accepted.yaml')
+    expect(await run('init', '--accept', before, after)).toMatch(/^0/)
+    expect(await check()).toMatch(/^0/)
+    repository(withValue('c'), after)
+    expect(await check()).toMatch(/^1/)
+  })
+
+  it('is opened by a CRD that the change adds', async () => {
+    const crd = object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.org', {
+      group: 'example.org',
+      names: { kind: 'Widget' },
+      versions: [{ name: 'v1', served: true }],
+    })
+    const before = files(guarded(has('example.org/v1/Widget'), ingress()), 'a')
+    const edit = { 'others.yaml': [service('other'), crd] }
+    expect(await diff(before, edit)).toMatch(/^1.*because of: exposed/s)
+    expect(await diff({ ...before, ...edit }, before)).toMatch(/^1.*because of: cut/s)
+  })
+})
+
+describe.runIf(hasRenderers)('a chart', () => {
+  it.each([
+    ['>=1.25.0-0', '1.37.0'],
+    ['<1.36', '1.35.0'],
+    ['>= 1.28.0-0 < 1.33.0-0', '1.32.0'],
+    ['1.29.x || ~1.31.4', '1.31.4'],
+  ])('with kubeVersion %s is rendered for %s', async (kubeVersion, version) => {
+    const template = `{{ if eq .Capabilities.KubeVersion.Version "v${version}" }}\n${print(app('web'))}{{ end }}`
+    expect(await run('lint', '-f', join(repository(chart('web', { kubeVersion }, template)), 'web'))).toMatch(/^0/)
+  })
+
+  it('with a kubeVersion that nothing meets is an error', async () => {
+    const directory = repository(chart('web', { kubeVersion: '>1.30 <1.20' }, app('web')))
+    expect(await run('lint', '-f', join(directory, 'web'))).toMatch(/^3.*kubeVersion.*1\.37/s)
+  })
+
+  const release = (...valuesFiles) => ({
+    'cluster/web.yaml': helmRelease({ chart: './web', valuesFiles, sourceRef: { kind: 'GitRepository', name: 'git' } }),
+  })
+  const deployed = {
+    ...chart('web', {}, app('web'), { isPublic: true }),
+    'web/templates/ingress.yaml': `{{ if .Values.isPublic }}\n${print(ingress())}{{ end }}`,
+    'web/prod.yaml': { replicas: 2 },
+    ...release('./web/values.yaml', './web/prod.yaml'),
+    ...config([{ directory: 'cluster' }]),
+  }
+
+  it.each([
+    ['valuesFiles without values.yaml', release('./web/prod.yaml'), /^1.*because of: cut/s],
+    ['no valuesFiles', release(), /^0/],
+    ['a .sourceignore for a template', { '.sourceignore': 'ingress.yaml' }, /^1.*because of: cut/s],
+    ['a .sourceignore for other files', { '.sourceignore': '*.md', 'web/README.md': '' }, /^0/],
+  ])('of a HelmRelease that gets %s', async (_, edit, result) => expect(await diff(deployed, edit)).toMatch(result))
+})
