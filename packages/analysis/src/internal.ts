@@ -94,6 +94,7 @@ export { assertSafeProbeRequest, planProbe } from './probe/plan-probe.ts'
 export { printProbeScript } from './probe/print-probe-script.ts'
 export { probe } from './probe/probe.ts'
 export { escapeMarkdown, markdownList, printJson } from './report/escape.ts'
+export { fitMarkdown, summaryBytes, summaryNoteBytes } from './report/fit-markdown.ts'
 export {
   countProbes,
   isScenarioReportFormat,

@@ -7,7 +7,13 @@
 // those of some Helm values, are "uncompared" and are in the section `notCompared`.
 
 import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
-import { escapeMarkdown, failingSections, markdownList } from '@kubewire/analysis/internal'
+import {
+  escapeMarkdown,
+  failingSections,
+  fitMarkdown,
+  markdownList,
+  summaryNoteBytes,
+} from '@kubewire/analysis/internal'
 import { parseFlags } from '@kubewire/daemon-kit'
 import { quoteFound } from '@kubewire/kube-model'
 import { diffSections } from '@kubewire/manifests/internal'
@@ -56,7 +62,8 @@ export const command: CliCommand = defineCommand({
     const { result, unmatchedEntryCount } = markAcceptedFindings(unmarkedResult, sides)
     const failOn = failOnFlag ?? sides.diffSettings?.failOn
     output.writeStdout(printDiff(result, format, { failOn }))
-    if (format === 'markdown') output.writeStdout(printSummaryNotes(unmarkedResult, sides))
+    if (format === 'markdown')
+      output.writeStdout(fitMarkdown(printSummaryNotes(unmarkedResult, sides), summaryNoteBytes))
     // Problems are errors in reading the input, not findings of the comparison.
     if (result.problems.length > 0) return reportProblems(output, result.problems)
     const failing = failingSections(result, failOn)

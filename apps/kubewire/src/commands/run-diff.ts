@@ -8,7 +8,7 @@
 // value is called "harmless".
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
-import { isUnreadableInput, titledListLines } from '@kubewire/analysis/internal'
+import { fitMarkdown, isUnreadableInput, summaryBytes, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import type { DiffSides, SideFlagValues } from '../input/diff-sides.ts'
@@ -170,7 +170,8 @@ export async function runDiff<Values extends DiffFlagValues>(
     compare,
   )
   const changes = collectChanges((result) => result.changes)
-  output.writeStdout(printChanges(changes, format, notCompared))
+  const report = printChanges(changes, format, notCompared)
+  output.writeStdout(format === 'markdown' ? fitMarkdown(report, summaryBytes) : report)
   writeStderrLines(
     output,
     notCompared.map((line) => `not compared: ${line}`),

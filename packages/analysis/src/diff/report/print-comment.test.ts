@@ -50,3 +50,15 @@ it('a passing commit shows one line, and one that cannot be read never passes', 
   expect(visible({ ...result, changes: [] })).toBe('Kubewire passes: no change of access in what was compared.\n')
   expect(visible(diff(shop('a'), 'kind: ['), [])).toMatch(/^\*\*Kubewire fails:\*\* a file cannot be read/)
 })
+
+it.each([
+  [20, false],
+  [9000, true],
+])('with %i long lines, the comment stays below 1 MiB; it says that it omits some: %s', (count, omits) => {
+  const lines = Array.from({ length: count }, (_, at) => `${at} ${'ü'.repeat(100)}`)
+  const result = { ...diff([], []), notCompared: lines, uncomparedChanges: lines, hasUncomparedChanges: true }
+  const comment = printPullRequestComment(result, gate)
+  expect(Buffer.byteLength(comment)).toBeLessThan(2 ** 20)
+  expect(comment).toMatch(/^\*\*Kubewire fails.*<\/details>\n$/s)
+  expect(/Lines omitted for GitHub's size limit: \d+/.test(comment)).toBe(omits)
+})

@@ -10,6 +10,7 @@
 
 import { printProblem } from '@kubewire/kube-model'
 import { escapeMarkdown, markdownCode, markdownList } from '../../report/escape.ts'
+import { fitMarkdown, summaryBytes, summaryNoteBytes } from '../../report/fit-markdown.ts'
 import type { EffectChange } from './effect.ts'
 import { groupByEdit, type LabelledChange, mergeAcrossEnvironments, printEnvironments } from './merge-changes.ts'
 import { failingSections, type NetworkDiff } from './network-diff.ts'
@@ -39,7 +40,7 @@ export function printPullRequestComment(result: NetworkDiff, failOn: readonly st
   const sentences = allSentences.slice(0, maxSentences)
   // The sentences beyond the limit move into the collapsed block.
   const overflowSentences = allSentences.slice(maxSentences)
-  const details = (overflowSentences.join('') + printDetails(result, entries)).trim()
+  const details = fitMarkdown(overflowSentences.join('') + printDetails(result, entries), summaryBytes).trim()
   const collapsed = (summary: string): string => `<details><summary>${summary}</summary>\n\n${details}\n\n</details>\n`
   const failureMessages = [
     ...(result.problems.length > 0 ? ['a file cannot be read'] : []),
@@ -54,7 +55,7 @@ export function printPullRequestComment(result: NetworkDiff, failOn: readonly st
       ? `**Kubewire fails:** ${failureMessages.join('; ')}.`
       : '**Kubewire passes:** the gate allows these changes.'
   const summary = overflowSentences.length > 0 ? `${overflowSentences.length} more, and details` : 'Details'
-  return `${verdict}\n\n${sentences.join('')}\n${collapsed(summary)}`
+  return `${verdict}\n\n${fitMarkdown(sentences.join(''), summaryNoteBytes)}\n${collapsed(summary)}`
 }
 
 /** Returns the changes of access, each labelled with its section. */
