@@ -2,11 +2,12 @@
 // HelmRelease or an Argo CD Application deploys. environment-files.ts follows these paths to learn which files to watch
 // for changes. Nothing is rendered, so the search uses patterns, and prefers finding too many paths to missing one.
 
-import { join, resolve } from 'node:path'
+import { join, posix, resolve } from 'node:path'
+import { groupBy } from '@kubewire/kube-model'
 import { stringsOf } from '../fields.ts'
 import { parseReleases } from '../gitops/releases.ts'
 import { isInside } from '../kustomizations.ts'
-import { isDirectory } from '../read-file.ts'
+import { isDirectory, readDirectoryEntries } from '../read-file.ts'
 
 /** Matches a text that may declare a release. */
 export const releasePattern: RegExp = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
@@ -22,14 +23,32 @@ export interface ReleasePathRefs {
 }
 
 /**
- * Returns the absolute paths inside the repository. Each `relativeToSource` path is tried in every source directory.
+ * Returns the absolute paths inside the repository. A `relativeToSource` path counts for every source directory in
+ * which it may exist, because a patch can pair it with any source.
  */
 export function resolveReleasePathRefs(pathRefs: readonly ReleasePathRefs[], root: string): readonly string[] {
   const fromRoot = [...new Set(pathRefs.flatMap(({ relativeToRoot }) => relativeToRoot))]
-  const fromSource = pathRefs.flatMap(({ relativeToSource }) => relativeToSource)
+  const fromSource = [...new Set(pathRefs.flatMap(({ relativeToSource }) => relativeToSource))]
   const sources = fromRoot.map((path) => join(root, path)).filter((path) => isInside(path, root))
-  const inSources = sources.filter(isDirectory).flatMap((source) => fromSource.map((path) => resolve(source, path)))
+  const directories = sources.filter(isDirectory)
+  const inSources = [...groupBy(fromSource.map(splitAtFirstName), ({ start }) => start)].flatMap(([start, paths]) => {
+    // Sources share their ancestors, and each ancestor has only a few of the names.
+    const byFirstName = groupBy(paths, ({ names }) => names[0]?.toLowerCase())
+    return [...new Set(directories.map((source) => resolve(source, start)))].flatMap((ancestor) => {
+      const entries = isInside(ancestor, root) ? readDirectoryEntries(ancestor) : undefined
+      const candidates = entries
+        ? [undefined, ...entries.map(({ name }) => name.toLowerCase())].flatMap((name) => byFirstName.get(name) ?? [])
+        : paths
+      return candidates.map(({ names }) => join(ancestor, ...names))
+    })
+  })
   return [...sources, ...inSources].filter((path) => isInside(path, root)).map((path) => resolve(path))
+}
+
+/** Splits `../../a/b` into the start `../../` and the names `a` and `b`. An absolute path starts with `/`. */
+function splitAtFirstName(path: string): { readonly start: string; readonly names: readonly string[] } {
+  const [, start = '', rest = ''] = /^(\/|(?:\.\.\/)*)(.*)$/s.exec(posix.join(path, '/')) ?? []
+  return { start, names: rest.split('/').filter((name) => name !== '' && name !== '.') }
 }
 
 /** Finds the paths that a file may name for a release, either by declaring the release or by patching it. */
