@@ -146,7 +146,7 @@ describe.runIf(hasRenderers)('with a chart repository', () => {
     it('have their own locked versions under aliases, beside one with file://', async () => {
       const files = {
         ...umbrella(
-          { alias: 'old' },
+          { alias: 'old', version: '~1.0' },
           { name: 'cache', repository: 'file://../cache' },
           { alias: 'new', version: '~1.1' },
         ),
