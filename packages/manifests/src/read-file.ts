@@ -1,7 +1,18 @@
 // File system helpers for reading manifests, with a size limit and user-facing errors.
 
-import { type Dirent, existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { createHash } from 'node:crypto'
+import {
+  closeSync,
+  type Dirent,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  realpathSync,
+  statSync,
+} from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { compareText } from '@kubewire/kube-model'
 import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
@@ -72,14 +83,44 @@ export function listFilesAt(path: string): readonly string[] {
     .flatMap((name) => listFilesAt(join(path, name)))
 }
 
+const hashBuffer = Buffer.allocUnsafe(64 * 1024)
+
+/** Returns the SHA-256 hash of a file, which is read in pieces. */
+export function hashFile(file: string): string {
+  const hash = createHash('sha256')
+  const descriptor = openSync(file, 'r')
+  try {
+    for (let count = readSync(descriptor, hashBuffer); count > 0; count = readSync(descriptor, hashBuffer))
+      hash.update(hashBuffer.subarray(0, count))
+  } finally {
+    closeSync(descriptor)
+  }
+  return hash.digest('hex')
+}
+
+/** Helm rejects a chart with a larger file, unless .helmignore lists it. Source: `MaxDecompressedFileSize` of Helm. */
+const maxChartFileBytes = 5 * 2 ** 20
+
+/** Reports whether a file is too large to be part of the chart around it. */
+export function isTooLargeForChart(file: string): boolean {
+  const isInChart = (path: string): boolean =>
+    dirname(path) !== path && (isChart(dirname(path)) || isInChart(dirname(path)))
+  return statSync(file).size > maxChartFileBytes && isInChart(resolve(file))
+}
+
+/** Returns a file's bytes for a digest or a search. A file that is too large for its chart gives only its hash. */
+export function readBytesOrHash(file: string): Buffer {
+  return isTooLargeForChart(file) ? Buffer.from(hashFile(file)) : readFileSync(file)
+}
+
 /** Returns the texts of the files that `listFilesAt` lists. */
 export function readTextsAt(path: string): readonly string[] {
-  return listFilesAt(path).map((file) => decodeText(readFileSync(file)))
+  return listFilesAt(path).map((file) => decodeText(readBytesOrHash(file)))
 }
 
 /** Returns a file's bytes as Latin-1, one character each. This is input for a digest, and must not be parsed. */
 export function readLatin1(file: string): string {
-  return readFileSync(file, 'latin1')
+  return readBytesOrHash(file).toString('latin1')
 }
 
 /** Wraps `compute` so that its result is cached by key. `undefined` and `null` are computed again. */

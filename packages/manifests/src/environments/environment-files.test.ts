@@ -1,12 +1,14 @@
 // The shortcut of `diff` against rendering: an environment whose digest stays renders the same.
-import { writeFileSync } from 'node:fs'
+import { renameSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { withTempRepository } from '../fixtures/repository.ts'
 import { loadManifests } from '../load-manifests.ts'
+import { UnstableFields } from '../unstable/unstable-fields.ts'
 import { isInstalled } from '../workspace.ts'
 import { chooseEnvironment, readConfigAt } from './config.ts'
 import { createFileIndex } from './environment-files.ts'
+import { loadEnvironment } from './load-environment.ts'
 
 const hasRenderers = isInstalled('helm') && isInstalled('kubectl')
 const service = (name) => `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}}\nspec: {ports: [{port: 80}]}\n`
@@ -73,3 +75,69 @@ it.skipIf(!hasRenderers).each(
     },
   )
 })
+
+const digestAt = (root) => {
+  const config = readConfigAt(root)
+  return createFileIndex(config).environmentDigestOf(chooseEnvironment(config))
+}
+const deploying = (source) => ({ 'kubewire.yaml': `environments: {a: {sources: [{${source}}]}}\nexclude: [data]` })
+/** Gives a file more bytes than a string can hold. The file is sparse. */
+const enlarge = (file) => truncateSync(file, 600 * 2 ** 20)
+
+it('an excluded file of 600 MiB is no input, and is refused without the exclusion', () => {
+  withTempRepository({ ...deploying('directory: top'), 'top/s.yaml': service('a'), 'top/data/x.json': '' }, (root) => {
+    const before = digestAt(root)
+    enlarge(join(root, 'top/data/x.json'))
+    expect([digestAt(root), loadManifests(root).objects.length]).toEqual([before, 1])
+    renameSync(join(root, 'top/data/x.json'), join(root, 'top/x.json'))
+    expect(() => loadManifests(root)).toThrow('larger than the limit')
+  })
+})
+
+it("an excluded file is an input if a kustomization's generator uses it", () => {
+  const kustomization = 'configMapGenerator: [{name: a, files: [data/a.txt]}]'
+  withTempRepository(
+    { ...deploying('directory: top'), 'top/a/kustomization.yaml': kustomization, 'top/a/data/a.txt': 'a' },
+    (root) => {
+      const before = digestAt(root)
+      writeFileSync(join(root, 'top/a/data/a.txt'), 'b')
+      expect(digestAt(root)).not.toBe(before)
+    },
+  )
+})
+
+it('a Jsonnet file is compared if an excluded library generates its Ingress', () => {
+  const sources = { 'top/s.yaml': service('a'), 'top/main.jsonnet': '{}', 'top/data/lib.libsonnet': 'ingress' }
+  withTempRepository({ ...deploying('directory: top'), ...sources }, (root) => {
+    expect(loadManifests(root).skipped.map(({ id }) => id)).toEqual(['main.jsonnet'])
+  })
+})
+
+it.skipIf(!hasRenderers).each([
+  ['renders', service('a'), 1],
+  ['fails', '{{ fail "no" }}', 0],
+])('a chart that %s is compared beside a file of 600 MiB in .helmignore', (_, template, serviceCount) => {
+  const web = { 'web/Chart.yaml': chart('web'), 'web/templates/s.yaml': template, 'web/.helmignore': 'x.json' }
+  withTempRepository(
+    { ...deploying('file: top.yaml'), 'top.yaml': argo('{path: web}'), ...web, 'web/x.json': '' },
+    (root) => {
+      enlarge(join(root, 'web/x.json'))
+      const environment = chooseEnvironment(readConfigAt(root))
+      const { objects } = loadEnvironment(environment, {}, { unstableFields: new UnstableFields() })
+      expect(objects.filter(({ kind }) => kind === 'Service')).toHaveLength(serviceCount)
+      expect(createFileIndex(environment.config).findInputFiles(environment)).toContain(join(root, 'web/x.json'))
+    },
+  )
+})
+
+it.each(['.sourceignore', 'plain/.sourceignore', 'plain/deep/.sourceignore'])(
+  'the digest of a Flux Kustomization follows %s',
+  (file) => {
+    const deployed = { 'top/k.yaml': flux('{path: ./plain/deep}'), 'plain/deep/s.yaml': service('a') }
+    withTempRepository({ ...deploying('directory: top'), ...deployed }, (root) => {
+      const before = digestAt(root)
+      writeFileSync(join(root, file), 's.yaml')
+      expect(digestAt(root)).not.toBe(before)
+    })
+  },
+)

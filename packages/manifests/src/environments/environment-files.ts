@@ -5,17 +5,27 @@
 // A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
 
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { decodeText } from '@kubewire/kube-model/manifest'
+import { manifestLimits } from '@kubewire/kube-model/manifest'
 import { listArgoOverrideFiles } from '../gitops/argo-overrides.ts'
 import { sourceIgnoreFileName } from '../gitops/source-ignore.ts'
 import { isInside, type Kustomization } from '../kustomizations.ts'
 import { createKustomizer, type Kustomizer } from '../kustomize/kustomizer.ts'
-import { isChart, isDirectory, listFilesFollowingLinks, memoized, readFileText } from '../read-file.ts'
+import {
+  hashFile,
+  isChart,
+  isDirectory,
+  isTooLargeForChart,
+  listFilesFollowingLinks,
+  memoized,
+  readFileText,
+} from '../read-file.ts'
 import { findUnvendoredDependencies } from '../repository/chart-dependencies.ts'
+import { mayBeImported } from '../repository/generator-sources.ts'
 import { createWorkspace } from '../workspace.ts'
 import { declaredPaths, type Environment, type RepositoryConfig } from './config.ts'
+import { buildExclusionFilter } from './load-environment.ts'
 import {
   findReleasePathRefs,
   type ReleasePathRefs,
@@ -46,11 +56,12 @@ export function createFileIndex(config: RepositoryConfig): FileIndex {
   // does not need to be closed.
   const allowsDownloads = false
   const kustomizer = createKustomizer(createWorkspace(), root, allowsDownloads)
-  const textAt = memoized((file) => decodeText(readFileSync(file)))
-  const hashAt = memoized((file) => createHash('sha256').update(readFileSync(file)).digest('hex'))
+  const textAt = memoized((file) => (isDataInChart(file) ? '' : readFileText(file)))
+  const hashAt = memoized(hashFile)
   const filesAtOrBelow = memoized((path) => listFilesFollowingLinks(path))
-  const releasePathsIn = memoized((file) => findReleasePathRefs(readFileText(file), file))
-  const checkout: CachedCheckout = { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }
+  const releasePathsIn = memoized((file) => findReleasePathRefs(textAt(file), file))
+  const isExcluded = buildExclusionFilter(config)
+  const checkout: CachedCheckout = { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn, isExcluded }
   const findInputFiles = (environment: Environment): ReadonlySet<string> => collectInputFiles(checkout, environment)
   return {
     findInputFiles,
@@ -78,11 +89,12 @@ interface CachedCheckout {
   readonly textAt: (file: string) => string
   readonly filesAtOrBelow: (path: string) => readonly string[]
   readonly releasePathsIn: (file: string) => ReleasePathRefs
+  readonly isExcluded: (path: string) => boolean
 }
 
 /** Starts from the paths that the environment declares, and follows each reference to another file. */
 function collectInputFiles(
-  { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }: CachedCheckout,
+  { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn, isExcluded }: CachedCheckout,
   environment: Environment,
 ): ReadonlySet<string> {
   const files = new Set<string>()
@@ -97,7 +109,10 @@ function collectInputFiles(
       const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.kustomizationAt(path))
       if (!mayReadOtherFiles) return
     }
-    for (const file of filesAtOrBelow(path)) {
+    // Exclusions apply only to the listing of a plain directory. A kustomization or chart reads what it names.
+    const isPlainDirectory = isDirectory(path) && !isKustomization && !isChart(path)
+    const mayBeRead = (file: string): boolean => !isPlainDirectory || !isExcluded(file) || mayBeImported(file)
+    for (const file of filesAtOrBelow(path).filter(mayBeRead)) {
       files.add(file)
       if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
       for (const chart of localDependenciesOf(file, root)) addInputsAt(chart)
@@ -127,6 +142,11 @@ function collectInputFiles(
 function localDependenciesOf(file: string, root: string): readonly string[] {
   if (basename(file) !== 'Chart.yaml') return []
   return findUnvendoredDependencies(dirname(file), root).flatMap(({ localChartPath }) => localChartPath ?? [])
+}
+
+/** Reports whether a file in a chart is neither part of that chart nor a manifest beside it, going by its size. */
+function isDataInChart(file: string): boolean {
+  return isTooLargeForChart(file) && (!/\.ya?ml$/.test(file) || statSync(file).size > manifestLimits.maxBytes)
 }
 
 const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)

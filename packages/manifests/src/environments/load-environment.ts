@@ -95,7 +95,7 @@ export function loadEnvironment(
         onProgress: hooks.onProgress,
       },
     )
-    output.skipped.push(...generatorSources.filter(({ name }) => !isExcluded(name)))
+    output.skipped.push(...generatorSources)
     if (controller?.config)
       output.files.push({
         name: join(config.directory, configFileName),
@@ -155,11 +155,10 @@ function createLazyTree(config: RepositoryConfig, isExcluded: (path: string) => 
     // scan.
     const subtree = scanDirectory(
       join(shownRoot, relative(root, directory)),
-      { recursive: true },
+      { recursive: true, isExcluded },
       { skipped: generatorSources, hasSkippedSubdirectories: false },
     )
-    for (const file of subtree.files)
-      if (!isExcluded(file.name)) filesByPath.set(resolve(file.name), { ...file, id: relative(root, file.name) })
+    for (const file of subtree.files) filesByPath.set(resolve(file.name), { ...file, id: relative(root, file.name) })
     kustomizations.push(...subtree.kustomizations.filter((path) => !isExcluded(path) && !kustomizations.includes(path)))
   }
   return {

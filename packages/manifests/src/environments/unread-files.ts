@@ -78,7 +78,8 @@ export function findUnreadYamlFiles(
   }
 
   const candidates = allFiles.filter(
-    (file) => /\.ya?ml$/.test(file) && !readPaths.has(file) && isWanted(relative(config.root, file)),
+    (file) =>
+      /\.ya?ml$/.test(file) && !readPaths.has(file) && !isExcluded(file) && isWanted(relative(config.root, file)),
   )
   const unread: UnreadFile[] = []
   for (const file of candidates) {
@@ -86,7 +87,7 @@ export function findUnreadYamlFiles(
     if (wasRead(file, chart)) continue
     const id = relative(config.root, file)
     const text = textAt(file)
-    if (isUnrelatedHiddenFile(id, text) || isExcluded(file)) continue
+    if (isUnrelatedHiddenFile(id, text)) continue
     const looksLikeHelmValues = (): boolean => looksLikeValues(file, text, chart)
     // A template may read any file of its chart through `.Files`, so in such a chart only values files are unread.
     const isInReadChart = expandedFiles.has(file) && chart !== undefined

@@ -1,12 +1,11 @@
 // A release is a directory or chart that a Flux or Argo CD object deploys. If it cannot be rendered, `kubewire diff`
 // compares its inputs instead. This file computes a hash for each input, so that the diff can name those that changed.
-import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
 import { digestOf, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
 import { decodeText } from '@kubewire/kube-model/manifest'
 import { fieldsOf, listOf, type UnvalidatedFields } from '../fields.ts'
-import { readLatin1 } from '../read-file.ts'
+import { readBytesOrHash, readLatin1 } from '../read-file.ts'
 import { isMapping } from '../schema.ts'
 import type { Release } from './release.ts'
 
@@ -33,7 +32,7 @@ export function mergeHelmValues(texts: readonly string[]): UnvalidatedFields {
 export function readAndParseFiles(files: readonly string[], root: string): UnvalidatedFields {
   return Object.fromEntries(
     files.map((file) => {
-      const text = /\.(?:ya?ml|json)$/.test(file) ? decodeText(readFileSync(file)) : undefined
+      const text = /\.(?:ya?ml|json)$/.test(file) ? decodeText(readBytesOrHash(file)) : undefined
       const isParsable = text !== undefined && !text.includes('{{')
       return [relative(root, file), isParsable ? parseYamlOrKeepText(text) : readLatin1(file)]
     }),

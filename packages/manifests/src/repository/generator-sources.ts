@@ -57,19 +57,33 @@ const languages: readonly Language[] = [
  * Returns a skipped entry, with a digest of the content, for each file that may generate networking objects or hold
  * their settings. The entry's `id` is the path from `root`, by which a diff matches the file across revisions.
  */
-export function findGeneratorSources(paths: readonly string[], root: string): readonly Skipped[] {
+export function findGeneratorSources(
+  paths: readonly string[],
+  root: string,
+  isExcluded: (path: string) => boolean = () => false,
+): readonly Skipped[] {
   return languages.flatMap(({ pathPattern, contentPatterns, hasImports }) => {
-    const files = paths
-      .filter((name) => pathPattern.test(name))
+    const matches = (text: string): boolean => contentPatterns.every((pattern) => pattern.test(text))
+    const names = paths.filter((name) => pathPattern.test(name))
+    const files = names
+      .filter((name) => !isExcluded(name))
       .map((name) => {
         const text = readFileText(name)
-        const matchesContent = contentPatterns.every((pattern) => pattern.test(text))
+        const matchesContent = matches(text)
         return { name, matchesContent, digest: matchesContent || hasImports ? digestOf(text) : '' }
       })
     const generating = files.filter(({ matchesContent }) => matchesContent)
-    const reported = hasImports && generating.length > 0 ? files : generating
+    // The file that generates the objects may be an excluded library, which the others import.
+    const hasGenerator = (): boolean =>
+      generating.length > 0 || names.some((name) => isExcluded(name) && matches(readFileText(name)))
+    const reported = hasImports && files.length > 0 && hasGenerator() ? files : generating
     return reported.map(
       ({ name, digest }): Skipped => ({ name, id: relative(root, name), reason: 'not-manifest', digest }),
     )
   })
+}
+
+/** Reports whether a file is in a language whose files import each other. */
+export function mayBeImported(path: string): boolean {
+  return languages.some(({ pathPattern, hasImports }) => hasImports && pathPattern.test(path))
 }

@@ -13,6 +13,8 @@ import type { ManifestTree } from './repository.ts'
 interface ScanOptions {
   /** `.gitignore` patterns of the paths to leave out. */
   readonly exclude?: readonly string[]
+  /** Accepts further files to leave out. Unlike those of `exclude`, they may be libraries of a generator. */
+  readonly isExcluded?: (path: string) => boolean
   readonly recursive: boolean
 }
 
@@ -30,6 +32,7 @@ interface ScanOmissions {
 export function scanDirectory(root: string, options: ScanOptions, omissions: ScanOmissions): ManifestTree {
   const tree = { directory: root, files: [] as ManifestFile[], kustomizations: [] as string[], charts: [] as string[] }
   const excluded = compileExclusions(root, options.exclude ?? [])
+  const { isExcluded = () => false } = options
   const otherFiles: string[] = []
   const visit = (directory: string): void => {
     if (findKustomizationFile(directory) !== undefined) tree.kustomizations.push(directory)
@@ -38,8 +41,9 @@ export function scanDirectory(root: string, options: ScanOptions, omissions: Sca
       if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
       if (entry.isDirectory()) visitSubdirectory(name)
       // These are the extensions that kubectl reads from a directory.
-      else if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(readDiscoveredFile(name, root))
-      else if (entry.isFile()) otherFiles.push(name)
+      else if (/\.(?:ya?ml|json)$/.test(name)) {
+        if (!isExcluded(name)) tree.files.push(readDiscoveredFile(name, root))
+      } else if (entry.isFile()) otherFiles.push(name)
     }
   }
   const visitSubdirectory = (directory: string): void => {
@@ -47,12 +51,12 @@ export function scanDirectory(root: string, options: ScanOptions, omissions: Sca
     else if (isChart(directory)) {
       tree.charts.push(directory)
       tree.files.push(
-        ...readReleaseManifests(directory, root).filter((file) => !excluded.ignores(relative(root, file.name))),
+        ...readReleaseManifests(directory, root, (name) => excluded.ignores(relative(root, name)) || isExcluded(name)),
       )
     } else visit(directory)
   }
   visit(root)
-  for (const entry of findGeneratorSources(otherFiles, root)) omissions.skipped.push(entry)
+  for (const entry of findGeneratorSources(otherFiles, root, isExcluded)) omissions.skipped.push(entry)
   return tree
 }
 
@@ -76,10 +80,16 @@ function compileExclusions(root: string, patterns: readonly string[]): ReturnTyp
  * Returns the YAML files next to a `Chart.yaml` with Flux or Argo CD objects that deploy something. Helm does not
  * render them.
  */
-function readReleaseManifests(chart: string, root: string): readonly ManifestFile[] {
+function readReleaseManifests(
+  chart: string,
+  root: string,
+  isExcluded: (path: string) => boolean,
+): readonly ManifestFile[] {
   return readDirectoryEntries(chart)
     .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
-    .map((entry) => readDiscoveredFile(join(chart, entry.name), root))
+    .map((entry) => join(chart, entry.name))
+    .filter((name) => !isExcluded(name))
+    .map((name) => readDiscoveredFile(name, root))
     .filter(({ text, name }) => parseReleases(text, name).length > 0)
 }
 

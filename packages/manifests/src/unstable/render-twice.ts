@@ -1,10 +1,10 @@
 // Renders a chart a second time to find its unstable fields, if the workspace collects them.
 
 import { readFileSync } from 'node:fs'
-import { relative } from 'node:path'
+import { basename, dirname, relative } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
-import { listFilesFollowingLinks } from '../read-file.ts'
+import { listFilesFollowingLinks, readBytesOrHash } from '../read-file.ts'
 import { digestFieldSources, mayBeUnstable, mayReadClock, type RenderInputs } from './field-sources.ts'
 import type { UnstableFields } from './unstable-fields.ts'
 
@@ -44,7 +44,8 @@ export function readInputFiles(directory: string, paths: readonly string[]): Ren
 }
 
 function readDecompressed(file: string): string {
-  const bytes = readFileSync(file)
+  const isSubchart = basename(dirname(file)) === 'charts'
+  const bytes = isSubchart ? readFileSync(file) : readBytesOrHash(file)
   if (!file.endsWith('.tgz')) return bytes.toString()
   try {
     return gunzipSync(bytes, { maxOutputLength: manifestLimits.maxBytes }).toString()
