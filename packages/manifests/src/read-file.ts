@@ -108,9 +108,10 @@ export function isTooLargeForChart(file: string): boolean {
   return statSync(file).size > maxChartFileBytes && isInChart(resolve(file))
 }
 
-/** Returns a file's bytes for a digest or a search. A file that is too large for its chart gives only its hash. */
+/** Returns a file's bytes for a digest or a search. One that is too large to be rendered gives only its hash. */
 export function readBytesOrHash(file: string): Buffer {
-  return isTooLargeForChart(file) ? Buffer.from(hashFile(file)) : readFileSync(file)
+  const isTooLarge = statSync(file).size > manifestLimits.maxBytes || isTooLargeForChart(file)
+  return isTooLarge ? Buffer.from(hashFile(file)) : readFileSync(file)
 }
 
 /** Returns the texts of the files that `listFilesAt` lists. */

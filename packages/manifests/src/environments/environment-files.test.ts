@@ -18,6 +18,8 @@ const flux = (spec) =>
 const argo = (source) =>
   `apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\nspec: {source: ${source}}\n`
 
+const ksops = 'apiVersion: viaduct.ai/v1\nkind: ksops\nmetadata: {name: a}\n'
+
 // Each of these files gives one Service its name.
 const named = {
   'base/s.yaml': service('base'),
@@ -104,6 +106,19 @@ it("an excluded file is an input if a kustomization's generator uses it", () => 
       expect(digestAt(root)).not.toBe(before)
     },
   )
+})
+
+it.skipIf(!hasRenderers).each([
+  ['Argo CD', argo('{path: app, plugin: {}}'), {}],
+  ['kustomize', argo('{path: app}'), { 'app/kustomization.yaml': 'generators: [g.yaml]', 'app/g.yaml': ksops }],
+])('an excluded file of any size is an input of a plugin of %s', (_, application, files) => {
+  const deployed = { ...deploying('file: top.yaml'), 'top.yaml': application, ...files, 'app/data/x.json': '' }
+  withTempRepository(deployed, (root) => {
+    const before = digestAt(root)
+    enlarge(join(root, 'app/data/x.json'))
+    expect(digestAt(root)).not.toBe(before)
+    expect(loadManifests(root).skipped).toMatchObject([{ reason: 'release' }])
+  })
 })
 
 it('a Jsonnet file is compared if an excluded library generates its Ingress', () => {

@@ -98,6 +98,8 @@ function collectInputFiles(
   environment: Environment,
 ): ReadonlySet<string> {
   const files = new Set<string>()
+  // The files that only a plugin or generator may read. They are hashed, but not searched for releases.
+  const generatorInputs = new Set<string>()
   const visited = new Set<string>()
   // Adds the files that rendering a path may read: those that a kustomization uses, or else all files at or below it.
   const addInputsAt = (path: string): void => {
@@ -109,10 +111,16 @@ function collectInputFiles(
       const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.kustomizationAt(path))
       if (!mayReadOtherFiles) return
     }
-    // Exclusions apply only to the listing of a plain directory. A kustomization or chart reads what it names.
-    const isPlainDirectory = isDirectory(path) && !isKustomization && !isChart(path)
-    const mayBeRead = (file: string): boolean => !isPlainDirectory || !isExcluded(file) || mayBeImported(file)
-    for (const file of filesAtOrBelow(path).filter(mayBeRead)) {
+    addFilesAt(path, isKustomization)
+  }
+  const addFilesAt = (path: string, usesPlugins: boolean): void => {
+    // Exclusions apply neither to a file that is named, nor to the files of a chart.
+    const hasExclusions = isDirectory(path) && !isChart(path)
+    for (const file of filesAtOrBelow(path)) {
+      if (hasExclusions && isExcluded(file)) {
+        if (usesPlugins || mayBeImported(file)) generatorInputs.add(file)
+        continue
+      }
       files.add(file)
       if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
       for (const chart of localDependenciesOf(file, root)) addInputsAt(chart)
@@ -120,7 +128,7 @@ function collectInputFiles(
   }
   for (const path of declaredPaths(environment)) addInputsAt(resolve(path))
   const hasReleases = [...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))
-  if (!hasReleases) return files
+  if (!hasReleases) return new Set([...files, ...generatorInputs])
   // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
   // template or variable (`hasDynamicPath`), it could be any file of the repository.
   let previousSize = 0
@@ -129,13 +137,17 @@ function collectInputFiles(
     const pathRefs = [...files].filter(mayHaveManifests).map(releasePathsIn)
     if (pathRefs.some(({ hasDynamicPath }) => hasDynamicPath)) return new Set([...files, ...filesAtOrBelow(root)])
     for (const path of resolveReleasePathRefs(pathRefs, root)) addInputsAt(path)
+    for (const path of pathRefs
+      .flatMap(({ unrenderedSources = [] }) => unrenderedSources)
+      .map((one) => join(root, one)))
+      if (isInside(path, root) && isDirectory(path)) for (const file of filesAtOrBelow(path)) generatorInputs.add(file)
   }
   // The .sourceignore of each directory above a file can leave that file out.
   const directories = new Set([...files].map(dirname))
   for (const directory of directories)
     if (directory !== root && isInside(directory, root)) directories.add(dirname(directory))
   for (const directory of directories) addInputsAt(join(directory, sourceIgnoreFileName))
-  return files
+  return new Set([...files, ...generatorInputs])
 }
 
 /** For a Chart.yaml, returns the charts elsewhere in the repository that it depends on. */

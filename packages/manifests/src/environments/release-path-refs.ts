@@ -18,6 +18,8 @@ export interface ReleasePathRefs {
   readonly relativeToRoot: readonly string[]
   /** Paths relative to a release's source directory, such as components and values files. */
   readonly relativeToSource: readonly string[]
+  /** The source directories of the releases that are not rendered, such as those of a plugin. */
+  readonly unrenderedSources?: readonly string[]
   /** Whether a path may come from a template or variable. */
   readonly hasDynamicPath: boolean
 }
@@ -77,6 +79,7 @@ export function findReleasePathRefs(text: string, file: string): ReleasePathRefs
   return {
     relativeToRoot: [...releasePaths, ...possiblePaths.filter((path) => !isKustomizationFile(path))],
     relativeToSource: [...components, ...parentPaths],
+    unrenderedSources: releases.flatMap(({ path, whyNotRenderable }) => (whyNotRenderable ? (path ?? []) : [])),
     hasDynamicPath: isTemplate || hasVariable || isIndirectPatch,
   }
 }
