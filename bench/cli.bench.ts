@@ -2,6 +2,7 @@
 // JSON dump against JSON.parse; and the wall time of `lint -R` on 150 kustomizations against kubectl alone.
 // `environments` is a change to one of 50 environments against the same change alone.
 // The `compare` rows are 500 Services and hosts against 5,000; `compare nftables` needs root.
+// The `growth` rows are a repository of a usual size against one with ten times as much of one thing.
 // REGEX selects rows: '^diff' is `kubewire diff` alone.
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
@@ -12,7 +13,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createResolver } from '@kubewire/dns-core'
 import { printYaml } from '@kubewire/kube-model/manifest'
-import { bundleEntry } from '../tools/build/bundle-entry.mjs'
+import { bundleEntry, nodeBundleOptions } from '../tools/build/bundle-entry.mjs'
+import { build } from '../tools/build/esbuild.mjs'
+import { growthCases, writeRepository } from './cli/growth-cases.ts'
 
 interface Cost {
   readonly cpuSeconds: number
@@ -25,7 +28,7 @@ const isWanted = (row: string): boolean => new RegExp(process.argv[2] ?? '').tes
 write('package.json', '{"type":"module"}')
 write(
   'usage.cjs',
-  "process.on('exit', () => require('fs').writeFileSync('usage.json', JSON.stringify(process.resourceUsage())))",
+  "process.on('exit', () => require('fs').writeFileSync(__dirname + '/usage.json', JSON.stringify(process.resourceUsage())))",
 )
 const main = await bundleEntry('apps/kubewire/src/main.ts', join(dir, 'cli'))
 
@@ -75,6 +78,17 @@ for (const row of comparisons) {
   const [small, large] = [await compareCost(row, 500), await compareCost(row, 5000)]
   report(row, small, large)
 }
+const testingEntry = join(dir, 'testing.js')
+await build({ ...nodeBundleOptions, entryPoints: ['packages/testing/src/index.ts'], outfile: testingEntry })
+for (const [i, { name, usualSize, command, filesOf }] of growthCases(testingEntry).entries()) {
+  if (!isWanted(`growth ${name}`)) continue
+  const at = (size: number): Cost => {
+    const cwd = join(dir, `growth${i}-${size}`)
+    writeRepository(cwd, filesOf(size))
+    return measure(command.endsWith('.mjs') ? [command] : [main, ...command.split(' ')], cwd)
+  }
+  report(name, at(usualSize), at(10 * usualSize))
+}
 if (isWanted('json')) {
   const podCount = Math.ceil(100e6 / JSON.stringify({ items: [pod(9999)] }, null, 4).length)
   write(
@@ -114,13 +128,13 @@ if (isWanted('kustomizations')) {
   )
   const linting = seconds(() => measure([main, 'lint', '-R', '-f', 'repository']))
   console.log(
-    `kustomizations     wall s kubectl ${alone.toFixed(1)} → lint -R ${linting.toFixed(1)} (×${(linting / alone).toFixed(2)})`,
+    `kustomizations       wall s kubectl ${alone.toFixed(1)} → lint -R ${linting.toFixed(1)} (×${(linting / alone).toFixed(2)})`,
   )
 }
 if (isWanted('environments')) {
   const [alone, among] = [changeOneOf(1), changeOneOf(50)]
   console.log(
-    `environments       CPU s 1 of 1 ${alone.toFixed(2)} → 1 of 50 ${among.toFixed(2)} (×${(among / alone).toFixed(2)})`,
+    `environments         CPU s 1 of 1 ${alone.toFixed(2)} → 1 of 50 ${among.toFixed(2)} (×${(among / alone).toFixed(2)})`,
   )
 }
 rmSync(dir, { recursive: true })
@@ -197,9 +211,9 @@ function changeOneOf(count: number): number {
   return Math.min(...runs)
 }
 
-function measure(args: readonly string[]): Cost {
-  const { status, stderr } = spawnSync(process.execPath, ['-r', './usage.cjs', ...args], {
-    cwd: dir,
+function measure(args: readonly string[], cwd: string = dir): Cost {
+  const { status, stderr } = spawnSync(process.execPath, ['-r', join(dir, 'usage.cjs'), ...args], {
+    cwd,
     stdio: ['ignore', 'ignore', 'pipe'],
     maxBuffer: 1e9,
   })
@@ -216,7 +230,7 @@ function lastCost(): Cost {
 function report(name: string, small: Cost, large: Cost): void {
   const pair = (key: keyof Cost): string =>
     `${small[key].toFixed(1)} → ${large[key].toFixed(1)} (×${(large[key] / small[key]).toFixed(1)})`
-  console.log(`${name.padEnd(18)} CPU s ${pair('cpuSeconds').padEnd(22)} MiB ${pair('peakMiB')}`)
+  console.log(`${name.padEnd(20)} CPU s ${pair('cpuSeconds').padEnd(22)} MiB ${pair('peakMiB')}`)
 }
 
 /** With about as many directives as ingress-nginx writes. */
