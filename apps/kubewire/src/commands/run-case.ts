@@ -7,20 +7,15 @@
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import type { ScenarioFileResult } from '@kubewire/analysis/internal'
-import { buildScenarioCluster, describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
-import {
-  chooseEnvironment,
-  type Environment,
-  findUnreadSubdirectories,
-  readNearestConfig,
-} from '@kubewire/manifests/internal'
+import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
+import { chooseEnvironment, type Environment, readNearestConfig } from '@kubewire/manifests/internal'
 import { object, parse, partial } from 'valibot'
 import type { ParsedCase } from '../cases/read-case.ts'
 import { commonFileKeys } from '../cases/schemas/common.ts'
 import { InputError } from '../exit-code.ts'
-import { readFiles } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
 import { writeStderrLines } from '../output/output.ts'
+import type { ClusterLoader } from './load-scenario-cluster.ts'
 
 const { cluster, complete, podCidr } = commonFileKeys
 const clusterKeys = partial(object({ cluster, complete, podCidr }))
@@ -30,16 +25,13 @@ const clusterKeys = partial(object({ cluster, complete, podCidr }))
  *
  * @throws InputError when one of its manifests cannot be read, or an assertion is malformed
  */
-export async function runCase(scenario: ParsedCase, output: Output): Promise<ScenarioFileResult> {
+export async function runCase(scenario: ParsedCase, load: ClusterLoader, output: Output): Promise<ScenarioFileResult> {
   const { file, area, manifestPaths } = scenario
   const environment = findEnvironment(scenario)
   const startMs = performance.now()
   const { about } = file.data
   const paths = manifestPaths.map((path) => (isAbsolute(path) ? path : join(dirname(file.path), path)))
-  const input =
-    paths.length === 0 && environment === undefined
-      ? undefined
-      : await readFiles({ filename: paths, recursive: false, ...(environment && { environment }) }, output)
+  const { input, clusterWith } = paths.length > 0 || environment ? await load(paths, environment) : {}
   writeStderrLines(output, describeSkipped(input?.skipped ?? []))
   const unreadable = input?.problems.find(isUnreadableInput)
   if (unreadable !== undefined) {
@@ -56,7 +48,7 @@ export async function runCase(scenario: ParsedCase, output: Output): Promise<Sce
   })
   try {
     const keys = { complete: environment?.complete, ...parse(clusterKeys, file.data) }
-    const manifests = input && buildScenarioCluster(input, keys, findUnreadSubdirectories(paths))
+    const manifests = clusterWith?.(keys)
     const onNote = (note: string): void => writeStderrLines(output, [`${file.path}: ${note}`])
     return resultOf(await area.run(file, { manifests, environment, onNote }))
   } catch (error) {

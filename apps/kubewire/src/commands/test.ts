@@ -18,6 +18,7 @@ import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts
 import { readFileOrStdin } from '../input/read-text.ts'
 import type { Output } from '../output/output.ts'
 import { writeStderrLines } from '../output/output.ts'
+import { type ClusterLoader, createClusterLoader } from './load-scenario-cluster.ts'
 import { runCase } from './run-case.ts'
 
 const flags = {
@@ -45,8 +46,9 @@ export const command: CliCommand = defineCommand({
     const results: ScenarioFileResult[] = []
     let hasInvalidFiles = false
     let usesEnv = false
+    const loader = createClusterLoader(output)
     for (const path of await findCaseFiles(paths)) {
-      const run = await runFile(path, values.env, output)
+      const run = await runFile(path, values.env, loader, output)
       usesEnv ||= run.usesEnv === true
       hasInvalidFiles ||= run.isInvalid
       if (run.result !== undefined) results.push(run.result)
@@ -79,7 +81,7 @@ interface FileRun {
   readonly usesEnv?: boolean
 }
 
-async function runFile(path: string, env: string, output: Output): Promise<FileRun> {
+async function runFile(path: string, env: string, loader: ClusterLoader, output: Output): Promise<FileRun> {
   output.showProgress?.(`running ${path}`)
   const text = await readFileOrStdin(path, output)
   if (isManifest(text)) return { isInvalid: false }
@@ -91,7 +93,7 @@ async function runFile(path: string, env: string, output: Output): Promise<FileR
   try {
     const usesEnv = env !== '' && scenario.manifestPaths.length === 0 && scenario.environmentName === undefined
     return {
-      result: await runCase(usesEnv ? { ...scenario, environmentName: env } : scenario, output),
+      result: await runCase(usesEnv ? { ...scenario, environmentName: env } : scenario, loader, output),
       isInvalid: false,
       usesEnv,
     }
