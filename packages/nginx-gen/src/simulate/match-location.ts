@@ -3,6 +3,7 @@
 // prefix skips the regexes. Nested locations are searched too.
 // Source: nginx ngx_http_core_module location, ngx_http_core_find_location.
 
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
 import { nodesNamed, type SourceNode } from './source-tree.ts'
 
@@ -77,11 +78,17 @@ function longestPrefix(locations: readonly ParsedLocation[], uri: string): Parse
   return best
 }
 
+const regexLocationsOf = memoizeByIdentity((locations: readonly ParsedLocation[]) =>
+  locations
+    .filter(({ modifier }) => modifier === '~' || modifier === '~*')
+    .map((location) => ({ location, regex: compilePattern(location.text, location.modifier === '~*') })),
+)
+
 function matchFirstRegex(locations: readonly ParsedLocation[], uri: string): SelectedLocation | undefined {
-  for (const { node, modifier, text } of locations) {
-    if (modifier !== '~' && modifier !== '~*') continue
-    const match = compilePattern(text, modifier === '~*')?.exec(uri)
+  for (const { location, regex } of regexLocationsOf(locations)) {
+    const match = regex?.exec(uri)
     if (!match) continue
+    const { node, modifier, text } = location
     const nested = matchLocation(node.children, uri)
     const path = [node, ...(nested?.blocks ?? [])]
     const why = `${modifier} ${text} is the first regex that matches`

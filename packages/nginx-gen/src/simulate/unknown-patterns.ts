@@ -2,15 +2,14 @@
 // that a simulated request took) mentions them, because in a real nginx they may change the outcome.
 
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { compilePattern, mayHitMatchLimit } from '../language/values/pattern.ts'
+import { compilePattern, createMatchLimitTest } from '../language/values/pattern.ts'
 import type { SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 
 interface RegexUse {
   readonly node: SourceNode
   readonly pattern: string
-  /** Whether the PCRE pattern has a JavaScript equivalent. */
-  readonly isSupported: boolean
+  readonly isUnknownFor: (subject: string) => boolean
 }
 
 /**
@@ -18,8 +17,18 @@ interface RegexUse {
  * `requestPath`. The path is used for every regex, even for an `if` that tests another variable.
  */
 export function unsupportedRegexSteps(block: SourceNode, requestPath: string): readonly TraceStep[] {
+  const byLength = stepsByPathLength(block)
+  const steps = byLength.get(requestPath.length) ?? findUnsupportedRegexes(block, requestPath)
+  byLength.set(requestPath.length, steps)
+  return steps
+}
+
+// The bound on backtracking depends only on the length of the subject.
+const stepsByPathLength = memoizeByIdentity((_: SourceNode) => new Map<number, readonly TraceStep[]>())
+
+function findUnsupportedRegexes(block: SourceNode, requestPath: string): readonly TraceStep[] {
   return regexesInBlock(block)
-    .filter(({ pattern, isSupported }) => !isSupported || mayHitMatchLimit(pattern, requestPath))
+    .filter(({ isUnknownFor }) => isUnknownFor(requestPath))
     .map(({ node, pattern }) => ({
       phase: 'server',
       fact: 'unknown-regex',
@@ -35,7 +44,8 @@ const regexesInBlock: (block: SourceNode) => readonly RegexUse[] = memoizeByIden
     const regex = regexOf(node)
     if (regex === undefined) return inner
     const isSupported = compilePattern(regex.pattern, regex.ignoresCase) !== undefined
-    return [{ node, pattern: regex.pattern, isSupported }, ...inner]
+    const isUnknownFor = isSupported ? createMatchLimitTest(regex.pattern) : () => true
+    return [{ node, pattern: regex.pattern, isUnknownFor }, ...inner]
   }),
 )
 

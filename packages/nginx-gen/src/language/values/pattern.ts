@@ -30,8 +30,13 @@ const maxShortSubjectLength = 20
  * engine can compute it in bounded time. Returns false for a pattern that `compilePattern` cannot compile at all.
  */
 export function mayHitMatchLimit(pattern: string, subject: string): boolean {
+  return createMatchLimitTest(pattern)(subject)
+}
+
+/** Returns `mayHitMatchLimit` for one pattern, which is compiled once. */
+export function createMatchLimitTest(pattern: string): (subject: string) => boolean {
   const native = compileNativePattern(pattern, false)
-  return native.regex !== undefined && chooseEngine(native, subject) === undefined
+  return (subject) => native.regex !== undefined && chooseEngine(native, subject) === undefined
 }
 
 /**

@@ -5,6 +5,7 @@
 // The index refers to a route by its position in `routes`. For a host with the exact path `/login` and the prefix
 // `/api/`, it has `exact: { '/login': 0 }`, `prefix: { '/api/': 1 }` and `routes: [loginRoute, apiRoute]`.
 
+import { memoizeByIdentityAndInput } from '@kubewire/kube-model/internal'
 import { byteLength } from '../../../language/syntax/byte-length.ts'
 import { compilePattern } from '../../../language/values/pattern.ts'
 import type { Route } from '../../../read/model/location.ts'
@@ -98,8 +99,8 @@ export function* candidateRoutes<R extends IndexedRoute>(
   const isPrefixItself = uri === slashlessPrefix
   if (redirectTarget?.slash !== undefined && !isPrefixItself) yield { route: redirectTarget, lacksSlash: true }
 
-  for (const { pattern, route: position } of index.patterns)
-    if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* chainFrom(position)
+  for (const { regex, position } of compilePatterns(index.patterns, !index.isCaseSensitive))
+    if (regex?.test(uri)) yield* chainFrom(position)
 
   // Try the prefixes that end in a slash, longest first: `/a/b/`, `/a/` and `/` for the URI `/a/b/c`. Those that are
   // shorter than `slashlessPrefix` lose to it, and are skipped.
@@ -109,6 +110,10 @@ export function* candidateRoutes<R extends IndexedRoute>(
     if (path[end - 1] === '/') yield* chainFrom(lookUp(prefix, path.slice(0, end)))
   yield* chainFrom(slashlessPosition)
 }
+
+const compilePatterns = memoizeByIdentityAndInput((patterns: readonly PathPattern[], ignoresCase: boolean) =>
+  patterns.map(({ pattern, route }) => ({ regex: compilePattern(pattern, ignoresCase), position: route })),
+)
 
 function lookUp(entries: { readonly [path: string]: number }, path: string): number | undefined {
   return Object.hasOwn(entries, path) ? entries[path] : undefined
