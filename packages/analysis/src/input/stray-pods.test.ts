@@ -1,5 +1,8 @@
+import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { explain } from '../index.ts'
+import { podIndex } from './pod-index.ts'
+import { splitSelectedPodsByPort } from './stray-pods.ts'
 
 const object = (kind, name, spec) => ({
   apiVersion: 'v1',
@@ -28,4 +31,20 @@ it.each([
   )
   expect(diagnosis.verdict).toBe(verdict)
   expect(JSON.stringify(diagnosis).includes('assumed to listen')).toBe(verdict === 'reaches')
+})
+
+it('splits the Pods for each Service and port as it does for the first', () => {
+  const names = ['web', 'api']
+  const pods = fc.array(fc.tuple(fc.constantFrom(...names), fc.constantFrom(80, 81)), { maxLength: 5 })
+  fc.assert(
+    fc.property(pods, (specs) => {
+      const objects = specs.map(([app, containerPort], i) => pod(`${app}-${i}`, { ports: [{ containerPort }] }))
+      const shared = podIndex(objects)
+      for (const service of names.map((app) => object('Service', app, { selector: { app } })))
+        for (const port of [80, 81, 80])
+          expect(splitSelectedPodsByPort(shared, service, port)).toEqual(
+            splitSelectedPodsByPort(podIndex([...objects]), service, port),
+          )
+    }),
+  )
 })

@@ -2,20 +2,32 @@
 // and refuse them.
 
 import { deepEqual, type Service } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { KnownPod } from './known-pods.ts'
 import type { PodIndex } from './pod-index.ts'
 import { declaredPorts, mentionsPort } from './pod-ports.ts'
+
+interface PodsByPort {
+  readonly podsWithPort: readonly KnownPod[]
+  readonly podsWithoutPort: readonly KnownPod[]
+}
 
 /**
  * Returns two groups of the Pods that the Service selects. `podsWithPort` declare `port` as a container port.
  * `podsWithoutPort` are the suspected strays: the number appears nowhere in their ports, arguments, environment or
  * probes. Declaring ports is optional, so no Pod is suspected unless another one declares the port.
  */
-export function splitSelectedPodsByPort(
-  pods: PodIndex,
-  { metadata, spec }: Service,
-  port: number,
-): { readonly podsWithPort: readonly KnownPod[]; readonly podsWithoutPort: readonly KnownPod[] } {
+export function splitSelectedPodsByPort(pods: PodIndex, service: Service, port: number): PodsByPort {
+  const byPort = splitsOf(pods)(service)
+  const split = byPort.get(port) ?? splitPods(pods, service, port)
+  byPort.set(port, split)
+  return split
+}
+
+// Each endpoint of a Service asks for the same split.
+const splitsOf = memoizeByIdentity((_: PodIndex) => memoizeByIdentity((_: Service) => new Map<number, PodsByPort>()))
+
+function splitPods(pods: PodIndex, { metadata, spec }: Service, port: number): PodsByPort {
   const { selector = {} } = spec ?? {}
   const selected =
     Object.keys(selector).length === 0 ? [] : pods.select(metadata?.namespace ?? 'default', { matchLabels: selector })

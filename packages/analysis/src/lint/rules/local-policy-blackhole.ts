@@ -6,7 +6,9 @@ import { buildRuleset, proxyOptions, simulatePacket } from '@kubewire/iptables-g
 import {
   type ClusterSnapshot,
   cidrOf,
+  type EndpointSlice,
   familyBits,
+  groupBy,
   type Ip,
   type Node,
   parseIp,
@@ -14,6 +16,7 @@ import {
   snapshotOf,
   sortedObjects,
 } from '@kubewire/kube-model'
+import { externalAddresses } from '../../engine/service/service-addresses.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
@@ -68,6 +71,11 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
   const tcpPort = ports.find(({ protocol = 'TCP' }) => protocol === 'TCP')
   if (tcpPort === undefined) return []
   const { port, nodePort } = tcpPort
+  const groups = groupAlikeNodes(nodes, service, slices)
+  const nodesThat = (drops: (node: Node) => boolean): readonly Node[] => {
+    const dropping = new Set(groups.filter(([first]) => first !== undefined && drops(first)).flat())
+    return nodes.filter((node) => dropping.has(node))
+  }
   const findings: LintFinding[] = []
   const report = (path: string, destination: string, droppingNodes: readonly Node[]): void => {
     const names = droppingNodes.map(({ metadata }) => metadata?.name).join(', ')
@@ -75,16 +83,38 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
     findings.push(finding(service, path, `${destination} is dropped on ${names}: no ready endpoint there`))
   }
   if (externalTrafficPolicy === 'Local' && nodePort !== undefined) {
-    const dropping = nodes.filter((node) =>
+    const dropping = nodesThat((node) =>
       nodeDropsPackets(serviceSnapshot, node, internalIpOf(node), nodePort, 'arriving'),
     )
     report('spec.externalTrafficPolicy', `node port ${nodePort}`, dropping)
   }
   if (internalTrafficPolicy === 'Local') {
-    const dropping = nodes.filter((node) => nodeDropsPackets(serviceSnapshot, node, parseIp(clusterIP), port, 'local'))
+    const dropping = nodesThat((node) => nodeDropsPackets(serviceSnapshot, node, parseIp(clusterIP), port, 'local'))
     report('spec.internalTrafficPolicy', 'its cluster IP', dropping)
   }
   return findings
+}
+
+/** Groups the nodes whose rules for the Service differ only in addresses, so that one of each group is simulated. */
+function groupAlikeNodes(
+  nodes: readonly Node[],
+  service: Service,
+  slices: readonly EndpointSlice[],
+): readonly (readonly Node[])[] {
+  const states = slices.flatMap(({ addressType, ports, endpoints }) =>
+    (endpoints ?? []).map(({ nodeName, addresses, conditions }) => {
+      const family = parseIp(addresses?.[0] ?? '')?.family
+      return { nodeName, state: JSON.stringify([addressType, ports, family, conditions]) }
+    }),
+  )
+  const statesByNode = groupBy(states, ({ nodeName }) => nodeName)
+  const serviceAddresses = new Set(externalAddresses(service))
+  const groups = groupBy(nodes, (node) => {
+    const { family, text = '' } = internalIpOf(node) ?? {}
+    const localStates = statesByNode.get(node.metadata?.name)?.map(({ state }) => state)
+    return JSON.stringify([family, serviceAddresses.has(text) && text, localStates])
+  })
+  return [...groups.values()]
 }
 
 /**
