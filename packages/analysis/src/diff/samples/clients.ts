@@ -2,12 +2,11 @@
 // manifests. Clients that the rules treat alike need only one sample. For example, a single allowlist of 10.0.0.0/8
 // needs one address inside that range and one outside it.
 
-import { ipOf } from '@kubewire/kube-model'
+import { compareIp, contains, type Ip, ipOf, parseIp } from '@kubewire/kube-model'
 import {
   type AuthRequirement,
   type Credential,
   parseRanges,
-  rangesContain,
   sampleInternetAddress,
   satisfiesRequirement,
 } from '../../engine/clients/client.ts'
@@ -29,8 +28,28 @@ export function sampleAddressesForCidrs(allLists: readonly (readonly string[])[]
       (value) => ipOf(family, BigInt.asUintN(family === 4 ? 32 : 128, value)).text,
     ),
   )
-  return uniqueByJsonKey([sampleInternetAddress, outsideIPv6Address, ...edges], (address) =>
-    lists.map((list) => rangesContain(list, address)),
+  const candidates = [sampleInternetAddress, outsideIPv6Address, ...edges].flatMap((text) => parseIp(text) ?? [])
+  const listsByAddress = findContainingLists(lists, candidates)
+  return uniqueByJsonKey(candidates, (ip) => listsByAddress.get(ip)).map(({ text }) => text)
+}
+
+/** Returns, for each address, the indexes of the lists that contain it. It passes once over both, in ascending order. */
+function findContainingLists(
+  lists: readonly (readonly string[])[],
+  addresses: readonly Ip[],
+): ReadonlyMap<Ip, readonly number[]> {
+  const ranges = lists
+    .flatMap((list, index) =>
+      parseRanges(list).map((range) => ({ index, range, start: ipOf(range.family, range.first) })),
+    )
+    .sort((a, b) => compareIp(b.start, a.start))
+  let open: typeof ranges = []
+  return new Map(
+    addresses.toSorted(compareIp).map((ip) => {
+      while (ranges.length > 0 && compareIp(ranges.at(-1)?.start ?? ip, ip) <= 0) open.push(...ranges.splice(-1))
+      open = open.filter(({ range }) => contains(range, ip))
+      return [ip, [...new Set(open.map(({ index }) => index))].sort((a, b) => a - b)]
+    }),
   )
 }
 
