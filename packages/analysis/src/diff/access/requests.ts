@@ -17,6 +17,7 @@ import { unservedObjects, unsimulatedIngresses } from '../evaluate/served-object
 import type { DiffSide } from '../evaluate/sides.ts'
 import { specGatewaysByHostname } from '../evaluate/spec-entry-points.ts'
 import { type ControllerModels, changedHostnames, mayMatchAnyHost } from '../samples/changed-hosts.ts'
+import { changedRouteHostnames } from '../samples/changed-route-hosts.ts'
 import { uniqueByJsonKey } from '../samples/clients.ts'
 import { sampleHostnameOf, samplesFromSpec, serverSamples } from '../samples/ingress-samples.ts'
 import { sampleTrustedProxies, withOffloadedRequests } from '../samples/offloaded-requests.ts'
@@ -44,10 +45,11 @@ export function compareRequests(
   { includesAllControllers }: Pick<EvaluationScope, 'includesAllControllers'>,
 ): RequestComparison {
   const [before, after] = sides
-  const samplesOfRoutes = sides.flatMap((side) => samplesForRoutes(side, includesAllControllers))
+  const routeSamplesBySide = sides.map((side) => samplesForRoutes(side, includesAllControllers))
+  const samplesOfRoutes = routeSamplesBySide.flat()
   const changedHosts = new Set([
     ...changedHostnames(modelsOf(before), modelsOf(after)),
-    ...samplesOfRoutes.map(({ hostname }) => hostname),
+    ...changedRouteHostnames(sides, routeSamplesBySide),
   ])
   const { isHostAffected, includesServer } = hostFilters(changedHosts)
   const ruleIds = new Set<string>()
