@@ -1,7 +1,10 @@
 // Compares the backend that a test names with the Services to which a request is sent. Names are written as in `toServe`.
 
-import { type ClusterSnapshot, keyOf, objectKey } from '@kubewire/kube-model'
+import { type ClusterSnapshot, keyOf, objectKey, type Service } from '@kubewire/kube-model'
 import type { RoutedBackend } from '../engine/hop.ts'
+import { createLookup } from '../input/lookup.ts'
+
+const servicesNamed = createLookup(({ metadata }: Service) => [metadata?.name ?? ''])
 
 export function printBackend({ service: { namespace, name }, port }: RoutedBackend): string {
   return `svc/${namespace}/${name}${port === undefined ? '' : `:${port}`}`
@@ -21,7 +24,7 @@ export function matchBackend(
   if (name === undefined) return 'that this is not of the form svc/NAMESPACE/NAME[:PORT]'
   const keys = new Set([
     ...routed.map(({ service }) => objectKey(service.namespace, service.name)),
-    ...[...services].map(keyOf),
+    ...servicesNamed(services, [name]).map(keyOf),
   ])
   const namesakes = [...keys].filter((key) => key.endsWith(`/${name}`))
   if (namespace === undefined && namesakes.length > 1) return `that this may be ${namesakes.sort().join(' or ')}`

@@ -4,8 +4,10 @@
 // An *entry point* is an Ingress class or Gateway that could take the request. Its `hostMatchRank` is, from best to
 // worst: `exactHostRank`, that of a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
 
+import type { Service } from '@kubewire/kube-model'
 import { simulateController } from '@kubewire/nginx-gen/internal'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { createLookup } from '../../input/lookup.ts'
 import { vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { findSnippetHop, prepareSimulation } from '../access/access-hops.ts'
@@ -30,9 +32,7 @@ import { isIngressOrRouteHost } from './intended-service.ts'
 export function runPublicNameStep(context: ExplainContext, { from, target, name }: StepInputs['publicName']): StepPlan {
   const request = buildWebRequest(from, target)
   const { port, protocol } = request
-  const publishingServices = [...context.snapshot.services].filter((one) =>
-    [...externalAddresses(one), ...externalDnsHostnames(one.metadata?.annotations)].includes(name),
-  )
+  const publishingServices = servicesThatPublish(context.snapshot.services, [name])
   const publishingService =
     publishingServices.find((one) => findPortByNumber(one, port, protocol)) ?? publishingServices[0]
   const allEntryPoints = buildEntryPoints(context, request)
@@ -74,6 +74,11 @@ export function runPublicNameStep(context: ExplainContext, { from, target, name 
     ? plan
     : unlessSnippetServes(context, request, plan)
 }
+
+const servicesThatPublish = createLookup((service: Service) => [
+  ...externalAddresses(service),
+  ...externalDnsHostnames(service.metadata?.annotations),
+])
 
 /** A request that no rule serves fails, unless a snippet of the controller's ConfigMap may serve it. */
 function unlessSnippetServes({ cluster }: ExplainContext, request: WebRequest, plan: StepPlan): StepPlan {

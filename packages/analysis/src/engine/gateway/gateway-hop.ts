@@ -13,11 +13,13 @@ import {
   parentKey,
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
 import { installedControllers } from '../../cluster/controllers.ts'
 import { controllersOf, resolvedGatewaysOf } from '../../cluster/gateway-controllers.ts'
 import { hasInternalLoadBalancer, inferGatewayAccess, replacesClientAddress } from '../../input/access.ts'
 import { printObjectRef } from '../../input/environments.ts'
+import { createLookup } from '../../input/lookup.ts'
 import { isExposedService } from '../../input/service-entry-points.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
@@ -49,13 +51,9 @@ export function buildGatewayEntryPoints(context: ExplainContext, request: WebReq
   // `otherGateways` has the Gateways that ingress-ts does not serve, including those that routes refer to but the input
   // lacks.
   const otherGateways = resolveOtherGateways(context.snapshot, resolvedGatewaysOf(served))
-  const services = groupBy([...context.snapshot.services], (service) => {
-    const gateway = gatewayOfService(service)
-    return gateway && printRef(gateway)
-  })
   const gateways = [
     ...controllersOf(served).flatMap(({ translation: { value: nginxModel } }) =>
-      gatewaysWithRoutes(nginxModel.gateway?.resolution)
+      (nginxModel.gateway ? gatewaysWithRoutes(nginxModel.gateway.resolution) : [])
         .filter(({ gateway }) => served.get(printRef(gateway.ref))?.gateway === gateway)
         .map((one) => ({ ...one, nginxModel })),
     ),
@@ -64,23 +62,31 @@ export function buildGatewayEntryPoints(context: ExplainContext, request: WebReq
   ]
   return gateways.map((one) => {
     const parent = { ...one, isMissingFromInput: otherGateways.placeholderGatewayKeys.has(keyOf(one.gateway.object)) }
-    return buildEntryPoint(context, parent, services.get(printRef(one.gateway.ref)) ?? [], request)
+    const services = servicesOfGateway(context.snapshot.services, [printRef(one.gateway.ref)])
+    return buildEntryPoint(context, parent, services, request)
   })
 }
 
+const servicesOfGateway = createLookup((service: Service) => {
+  const gateway = gatewayOfService(service)
+  return gateway ? [printRef(gateway)] : []
+})
+
+const streamRoutesOf = memoizeByIdentity((routes: readonly ResolvedRoute[]) =>
+  routes.filter(({ ref }) => isStreamRouteKind(ref.kind)),
+)
+
 /** Returns each Gateway with the routes that refer to it or to one of its ListenerSets. */
-function gatewaysWithRoutes(
-  resolution: GatewayResolution | undefined,
-): readonly Pick<ParentGateway, 'gateway' | 'routes'>[] {
-  const references = (resolution?.routes ?? []).flatMap((route) =>
+const gatewaysWithRoutes = memoizeByIdentity((resolution: GatewayResolution) => {
+  const references = resolution.routes.flatMap((route) =>
     (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
   )
   const byParent = groupBy(references, ({ key }) => key)
-  return (resolution?.gateways ?? []).map((gateway) => {
+  return resolution.gateways.map((gateway): Pick<ParentGateway, 'gateway' | 'routes'> => {
     const attachments = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
     return { gateway, routes: [...new Set(attachments.map(({ route }) => route))] }
   })
-}
+})
 
 function buildEntryPoint(
   context: ExplainContext,
@@ -192,8 +198,7 @@ function findGatewayPods(
  */
 function addressesOf(gateway: Gateway | undefined, routes: readonly ResolvedRoute[]): readonly string[] {
   const infrastructure = gateway?.spec?.infrastructure
-  const streamRoutes = routes.filter(({ ref }) => isStreamRouteKind(ref.kind))
-  const annotated = [gateway?.metadata, infrastructure, ...streamRoutes.map(({ object }) => object.metadata)]
+  const annotated = [gateway?.metadata, infrastructure, ...streamRoutesOf(routes).map(({ object }) => object.metadata)]
   return [
     ...[...(gateway?.status?.addresses ?? []), ...(gateway?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
     ...annotated.flatMap((part) => externalDnsHostnames(part?.annotations)),
@@ -211,7 +216,7 @@ function throughListener(
   const { host, protocol, lacksUrl } = request
   const { trafficKind, listener } = matchListener(parent, request)
   if (trafficKind === 'streams') {
-    const routes = parent.routes.filter(({ ref }) => isStreamRouteKind(ref.kind))
+    const routes = streamRoutesOf(parent.routes)
     return { plan: throughStreamRoutes(context, { ...parent, routes }, listener, from, request) }
   }
   if (trafficKind === undefined && !isHttp(request))

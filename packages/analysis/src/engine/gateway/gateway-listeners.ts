@@ -5,9 +5,13 @@
 
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
+import { createLookup, type Lookup } from '../../input/lookup.ts'
 import type { EntryPoint } from '../plan.ts'
 import { isHttp, type WebRequest } from '../web/web-request.ts'
 import type { ParentGateway } from './gateway-checks.ts'
+
+/** Looks up routes by the hostnames that they list. */
+export const routesWithHostname: Lookup<ResolvedRoute> = createLookup(({ hostnames }) => hostnames)
 
 /** What a Gateway does on the port of a connection. */
 export interface ListenerMatch {
@@ -66,7 +70,8 @@ function mostSpecificListener(
 
 /** Reports whether one of the listener's routes lists one of these hostnames, other than `*`. */
 function hasRouteForHostnames({ routes }: ResolvedListener, hostnames: readonly string[]): boolean {
-  return routes.some((route) => route.hostnames.some((name) => name !== anyHostname && hostnames.includes(name)))
+  const named = hostnames.filter((name) => name !== anyHostname)
+  return routesWithHostname(routes, named).length > 0
 }
 
 /**
@@ -80,10 +85,7 @@ export function routesForHost(
 ): readonly ResolvedRoute[] {
   const names = coveringHostnames(host)
   const hasListener = gateway.listeners.some(({ hostname }) => names.includes(hostname))
-  return routes.filter(
-    ({ ref, hostnames }) =>
-      kinds.includes(ref.kind) &&
-      hostnames.some((one) => names.includes(one)) &&
-      (hasListener || !hostnames.includes(anyHostname)),
+  return routesWithHostname(routes, names).filter(
+    ({ ref, hostnames }) => kinds.includes(ref.kind) && (hasListener || !hostnames.includes(anyHostname)),
   )
 }

@@ -11,7 +11,9 @@ import {
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
+import { createLookup } from '../../input/lookup.ts'
 import type { WebRequest } from '../web/web-request.ts'
+import { routesWithHostname } from './gateway-listeners.ts'
 
 /** The rule that receives a request, and its route. */
 interface ChosenRule {
@@ -32,19 +34,20 @@ export function chooseRule(
   model: Model | undefined,
   gateway: ObjectRef,
 ): ChosenRule | undefined {
-  const routes = listeners.flatMap((listener) => listener.routes)
-  if (model === undefined) return chooseBySpecification(routes, request)
+  if (model === undefined) return chooseBySpecification(listeners, request)
   const trace = simulateGateway(model, request, `${gateway.namespace}/${gateway.name}`)
   const simulated = trace?.rules[0]
   if (simulated === undefined) return undefined
-  const route = routes.find(({ ref }) => printRef(ref) === printRef(simulated.route))
+  const [route] = listeners.flatMap(({ routes }) => routesWithRef(routes, [printRef(simulated.route)]))
   return route && { route, rule: simulated.rule, isChoiceUncertain: trace?.isUncertain === true }
 }
 
-function chooseBySpecification(routes: readonly ResolvedRoute[], request: WebRequest): ChosenRule | undefined {
+const routesWithRef = createLookup(({ ref }: ResolvedRoute) => [printRef(ref)])
+
+function chooseBySpecification(listeners: readonly ResolvedListener[], request: WebRequest): ChosenRule | undefined {
   // Try the hostnames from most to least specific. The first with a matching rule wins.
   for (const name of coveringHostnames(request.host)) {
-    const routesOfHost = routes.filter(({ hostnames }) => hostnames.includes(name))
+    const routesOfHost = listeners.flatMap(({ routes }) => routesWithHostname(routes, [name]))
     const [best] = candidatesIn(routesOfHost, request).sort((a, b) => compareMatches(a.match, b.match))
     if (best !== undefined) return { ...best, isChoiceUncertain: hasRegex(best.match) }
   }

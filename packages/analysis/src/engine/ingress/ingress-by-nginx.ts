@@ -25,6 +25,7 @@ import type { WebRequest } from '../web/web-request.ts'
 import {
   type IngressPathRule,
   listIngressPathRules,
+  listRulesForHost,
   nginxAnnotationPrefix,
   planIngressBackend,
   rankHostMatch,
@@ -239,8 +240,11 @@ function ruleForBackend(
 ): IngressPathRule | undefined {
   // If two backends would have the same name, the model appends `~NAMESPACE~SERVICE`. Strip that suffix.
   const upstream = name.replace(/~.*/, '')
+  const ownRules = ingresses.includes(owner) ? listRulesForHost(owner, host) : []
+  const ownRule = ownRules.find((rule) => rule.path === path && upstreamNameOf(rule) === upstream)
+  if (ownRule !== undefined) return ownRule
   const candidates = listIngressPathRules(ingresses).filter((rule) => upstreamNameOf(rule) === upstream)
-  // Several rules may refer to the backend. Each gets a point for the same Ingress, the same path and a matching host.
+  // As for a canary or an alias, the closest rule counts. Each gets a point for the same Ingress, the same path and a matching host.
   const similarity = (rule: IngressPathRule): number =>
     Number(rule.ingress === owner) + Number(rule.path === path) + Number(rankHostMatch(rule.host, host) !== undefined)
   return candidates.sort((a, b) => similarity(b) - similarity(a))[0]

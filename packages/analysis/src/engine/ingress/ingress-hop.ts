@@ -3,12 +3,14 @@
 // Ingress specification.
 
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
+import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { listHostClaims, matchesHost } from '@kubewire/nginx-gen/internal'
 import { type InferredController, otherNginxClasses } from '../../cluster/controllers.ts'
 import { inferIngressScope } from '../../input/access.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
+import { createLookup } from '../../input/lookup.ts'
 import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isVersionInRange } from '../../versions/running-version.ts'
@@ -34,17 +36,17 @@ export function buildIngressEntryPoints(
   mainController: InferredController,
   host: string,
 ): readonly EntryPoint[] {
-  const matching = ingressesForHost(context, host)
+  const ranks = rankIngressesForHost(context, host)
   // Throughout this file, the class name `''` stands for Ingresses without a class.
-  return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
+  return [...groupBy(ranks.keys(), (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
     const controller = findNginxController(context, mainController, className, ingresses)
     const isNginx = controller !== undefined
     const pods = findControllerPods(context, className, isNginx).filter(
       ({ ref }) => !controller?.otherWorkloads.has(printRef(ref)),
     )
     // Every Ingress here matches the host, so each has a rank, and `closest` is not empty.
-    const hostMatchRank = Math.min(...ingresses.flatMap((ingress) => rankIngressForHost(ingress, host) ?? []))
-    const closest = ingresses.filter((ingress) => rankIngressForHost(ingress, host) === hostMatchRank)
+    const hostMatchRank = Math.min(...ingresses.flatMap((ingress) => ranks.get(ingress) ?? []))
+    const closest = ingresses.filter((ingress) => ranks.get(ingress) === hostMatchRank)
     const closestIngress = closest[0] ?? {}
     // The class counts as internal only if all its best-matching Ingresses are.
     const mostPublic = closest.find((one) => !inferIngressScope(one).isInternal) ?? closestIngress
@@ -101,43 +103,32 @@ function routeThroughClass(
   return { ...result, plan: [...noControllerHops, ...result.plan] }
 }
 
-/** Returns the Ingresses that match the host, in the order of `sortedObjects`. */
-function ingressesForHost({ snapshot }: ExplainContext, host: string): readonly Ingress[] {
-  const index = ingressesByHost(snapshot.ingresses)
-  const entries = [...(index.get(host) ?? []), ...(index.get(patternKey) ?? [])].sort((a, b) => a.order - b.order)
-  const candidates = new Set(entries.map(({ ingress }) => ingress))
-  return [...candidates].filter((one) => rankIngressForHost(one, host) !== undefined)
+/**
+ * Returns the Ingresses that match the host, in the order of `sortedObjects`, each with the rank of its closest match.
+ * A regex ranks like a wildcard.
+ */
+function rankIngressesForHost({ snapshot }: ExplainContext, host: string): ReadonlyMap<Ingress, number> {
+  const ranks = new Map<Ingress, number>()
+  for (const { ingress, claim } of claimsWithName(hostClaimsOf(snapshot.ingresses), coveringHostnames(host))) {
+    if (!matchesHost(claim, host)) continue
+    // `unclaimed` is the match type of a rule without a host.
+    const rank = claim.match === 'exact' ? exactHostRank : claim.match === 'unclaimed' ? anyHostRank : wildcardRank
+    ranks.set(ingress, Math.min(rank, ranks.get(ingress) ?? rank))
+  }
+  return ranks
 }
 
-/** The key in `ingressesByHost` for wildcards, regular expressions and rules without a host. */
-const patternKey = Symbol('pattern')
-
-/**
- * Indexes Ingresses by exact host name. `listHostClaims` lists an Ingress's host names, each with how it is matched.
- */
-const ingressesByHost = memoizeByIdentity((ingresses: ExplainContext['snapshot']['ingresses']) =>
-  groupBy(
-    sortedObjects(ingresses).flatMap((ingress, order) =>
-      listHostClaims(ingress).map((claim) => ({ ingress, order, claim })),
-    ),
-    ({ claim }) => (claim.match === 'exact' ? claim.name : patternKey),
+/** Lists the host names of all Ingresses. Hosts that appear only under `spec.tls` do not count. */
+const hostClaimsOf = memoizeByIdentity((ingresses: ExplainContext['snapshot']['ingresses']) =>
+  sortedObjects(ingresses).flatMap((ingress) =>
+    listHostClaims(ingress).flatMap((claim) => (claim.source === 'tls' ? [] : [{ ingress, claim }])),
   ),
 )
 
-/**
- * Ranks how closely an Ingress matches the host, or returns undefined for no match. A regex ranks like a wildcard.
- * Hosts that appear only under `spec.tls` do not count.
- */
-function rankIngressForHost(ingress: Ingress, host: string): number | undefined {
-  const ranks = listHostClaims(ingress)
-    .filter((claim) => claim.source !== 'tls' && matchesHost(claim, host))
-    .map(({ match }) => {
-      if (match === 'exact') return exactHostRank
-      // `unclaimed` is the match type of a rule without a host.
-      return match === 'unclaimed' ? anyHostRank : wildcardRank
-    })
-  return ranks.length === 0 ? undefined : Math.min(...ranks)
-}
+// Any host may match a regex, a name that ends in `.*`, or a rule without a host.
+const claimsWithName = createLookup<ReturnType<typeof hostClaimsOf>[number]>(({ claim: { match, name } }) => [
+  ['exact', 'one-label', 'subdomains'].includes(match) ? name : anyHostname,
+])
 
 /** Returns the simulated controller for a class, or undefined if the class belongs to another product. */
 function findNginxController(

@@ -5,7 +5,9 @@
 // run.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { createLookup } from '../../input/lookup.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
 import { nextStep, type StepPlan } from '../plan.ts'
@@ -30,15 +32,24 @@ export interface IngressPathRule {
  * undefined for no match.
  */
 export function rankHostMatch(pattern: string, host: string): number | undefined {
-  if (pattern === host) return 0
-  if (pattern === host.replace(/^[^.]+/, '*')) return 1
-  return pattern === '' ? 2 : undefined
+  const rank = patternsThatMatch(host).indexOf(pattern)
+  return rank === -1 ? undefined : rank
 }
+
+const patternsThatMatch = (host: string): readonly string[] => [host, host.replace(/^[^.]+/, '*'), '']
 
 /** Returns every path and default backend of the Ingresses. */
 export function listIngressPathRules(ingresses: readonly Ingress[]): readonly IngressPathRule[] {
-  return ingresses.flatMap((ingress) => [...pathRules(ingress), ...defaultBackendRules(ingress)])
+  return ingresses.flatMap(rulesOf)
 }
+
+/** Returns the paths and the default backend of an Ingress that match the host. */
+export function listRulesForHost(ingress: Ingress, host: string): readonly IngressPathRule[] {
+  return rulesWithHost(rulesOf(ingress), patternsThatMatch(host))
+}
+
+const rulesOf = memoizeByIdentity((ingress: Ingress) => [...pathRules(ingress), ...defaultBackendRules(ingress)])
+const rulesWithHost = createLookup(({ host }: IngressPathRule) => [host])
 
 function pathRules(ingress: Ingress): readonly IngressPathRule[] {
   return (ingress.spec?.rules ?? []).flatMap(({ host = '', http }, ruleIndex) =>

@@ -1,9 +1,10 @@
 // Finds the Pods and Services of an ingress controller or Gateway among the analysed objects, by their labels and
 // command-line flags. ingress-ts is Kubewire's replacement for ingress-nginx.
 
-import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
+import { keyOf, type Labels, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { KnownPod } from '../../input/known-pods.ts'
+import { createLookup } from '../../input/lookup.ts'
 import { commandArgsOf } from '../../input/pod-ports.ts'
 import type { ExplainContext } from '../explain-context.ts'
 
@@ -60,13 +61,21 @@ export function findControllerServices(
   { snapshot }: Pick<ExplainContext, 'snapshot'>,
   pods: readonly KnownPod[],
 ): readonly Service[] {
-  return [...snapshot.services].filter((service) => {
+  const labelKeys = new Set(pods.flatMap(({ namespace, labels }) => labelKeysOf(namespace, labels)))
+  return servicesThatSelectLabel(snapshot.services, [...labelKeys]).filter((service) => {
     const selector = Object.entries(service.spec?.selector ?? {})
     const selects = ({ namespace, labels }: KnownPod): boolean =>
       namespace === refOf(service).namespace && selector.every(([key, value]) => labels[key] === value)
-    return selector.length > 0 && pods.some(selects) && !/admission|webhook|metrics/.test(keyOf(service))
+    return pods.some(selects) && !/admission|webhook|metrics/.test(keyOf(service))
   })
 }
+
+const labelKeysOf = (namespace: string | undefined, labels: Labels = {}): readonly string[] =>
+  Object.entries(labels).map(([key, value]) => `${namespace} ${key}=${value}`)
+
+const servicesThatSelectLabel = createLookup((service: Service) =>
+  labelKeysOf(refOf(service).namespace, service.spec?.selector ?? {}),
+)
 
 /** Returns the Gateway for which a controller created this Service, according to the Service's labels. */
 export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
