@@ -2,6 +2,7 @@
 // by something that is not evaluated, such as the routing API of another product.
 
 import { isOneEditAway, type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { notInInput } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
@@ -85,9 +86,9 @@ export function checkVendorRoutes(
 export function possibleExactHostHop({ input }: ExplainContext, host: string): Hop | undefined {
   // In a live cluster, the objects that operators and Helm releases create are already in the input.
   if (input.isCluster) return undefined
-  const customResource = input.objects
-    .filter(hasUnsimulatedEffect)
-    .find((object) => hostnamesInText(JSON.stringify((object as { spec?: unknown }).spec ?? '')).includes(host))
+  const customResource = unsimulatedObjects(input.objects).find((object) =>
+    hostnamesInText(JSON.stringify((object as { spec?: unknown }).spec ?? '')).includes(host),
+  )
   const object = customResource && refOf(withDefaultNamespace(customResource))
   const name = object ? printRef(object) : input.skipped?.find(({ hosts }) => hosts?.includes(host))?.name
   return name === undefined
@@ -99,6 +100,8 @@ export function possibleExactHostHop({ input }: ExplainContext, host: string): H
         fix: 'add what it creates to the files, or ask a cluster',
       })
 }
+
+const unsimulatedObjects = memoizeByIdentity((objects: readonly KubeObject[]) => objects.filter(hasUnsimulatedEffect))
 
 /** Reports whether something that is not evaluated, or was not read, could serve a host. */
 function mayBeServedElsewhere({ input, snapshot }: ExplainContext): boolean {
