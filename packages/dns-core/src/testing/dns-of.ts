@@ -1,10 +1,11 @@
 // The entry point `@kubewire/dns-core/testing`. It lets a test query the cluster DNS that a set of Kubernetes objects
 // would produce, from an in-process server and without a cluster.
 
-import { type AnyObject, type KubeObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
+import { type AnyObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
 import {
   normalizeMatcherInput,
+  once,
   parseConnectionEnd,
   resolveConnectionEnd,
   withoutUndefined,
@@ -30,8 +31,9 @@ export function dnsOf(
 ): DnsUnderTest {
   let server: Promise<CaseServer> | undefined
   const testedObjects = normalizeMatcherInput(objects)
+  const input = once(() => ({ objects: testedObjects, snapshot: snapshotOf(manifestObjects(testedObjects)) }))
   return {
-    addressesOf: (name) => addressesOf(name, testedObjects),
+    addressesOf: (name) => addressesOf(name, input()),
     async ask(question, more = {}) {
       // The first query starts the server. The code for test case files is reused, so the input is given as a case.
       // Each query has an `expect`, which stays empty because the caller checks the reply.
@@ -47,13 +49,9 @@ export function dnsOf(
  * Returns the addresses of an object such as `svc/shop/api`: the IPs of a workload's Pods, the cluster IPs of a
  * Service, or the ready endpoints of a headless one.
  */
-function addressesOf(name: string, objects: readonly KubeObject[]): readonly string[] {
+function addressesOf(name: string, input: Parameters<typeof resolveConnectionEnd>[1]): readonly string[] {
   // Expand the short name. `pods` has the Pods of a workload such as a Deployment.
-  const {
-    expandedText: text,
-    snapshot,
-    pods = [],
-  } = resolveConnectionEnd(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
+  const { expandedText: text, snapshot, pods = [] } = resolveConnectionEnd(name, input)
   if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
   // `text` is the resolved name, such as `service/shop/api:80`.
   const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(text) ?? []

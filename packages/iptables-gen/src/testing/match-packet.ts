@@ -19,13 +19,12 @@ import {
   quoteFound,
   snapshotOf,
 } from '@kubewire/kube-model'
-import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { type MatchResult, normalizeMatcherInput, usualPodCidrs } from '@kubewire/kube-model/internal'
+import { type MatchResult, usualPodCidrs } from '@kubewire/kube-model/internal'
 import { explainPacket } from '../explain.ts'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { simulatePacket } from '../simulate/run.ts'
-import { isPodAddress, withNodeForDaemonSets } from './assumed-setup.ts'
+import { isPodAddress } from './assumed-setup.ts'
 import { whyFailureIsInconclusive } from './inconclusive-failure.ts'
 import {
   areResultsAsExpected,
@@ -48,6 +47,7 @@ import {
   serviceReferencePattern,
   type TestInput,
 } from './resolve-address.ts'
+import { testInputOf } from './test-input.ts'
 
 /** The arguments of `toDeliver`. `isSourceRewritten` says whether to expect masquerading, if that is tested. */
 interface Expectation {
@@ -91,10 +91,8 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
     throw new Error('expected three strings: the client, the destination and where the packet lands')
   if (!['boolean', 'undefined'].includes(typeof isSourceRewritten))
     throw new Error(`expected true or false for isSourceRewritten, found ${quoteFound(isSourceRewritten)}`)
-  // `normalizeMatcherInput` validates the objects. `manifestSnapshot` invents any missing IPs and EndpointSlices.
-  const objects = withNodeForDaemonSets(normalizeMatcherInput(setup?.objects), setup.node)
-  const { snapshot, problems } = manifestSnapshot(objects)
-  const input = { objects, snapshot, problems }
+  const input = testInputOf(setup)
+  const { snapshot } = input
   if (serviceReferencePattern.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const family = primaryFamilyOf(to, input)
   // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.

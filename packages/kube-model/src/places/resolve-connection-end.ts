@@ -6,6 +6,7 @@
 import { assumedPods } from '../infer/assume-pods.ts'
 import { appliedObjects } from '../infer/input-snapshot.ts'
 import { podTemplateOf, workloadKinds } from '../infer/workloads.ts'
+import { memoizeByIdentity } from '../memoize.ts'
 import { type AnyObject, type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'
 import { type ClusterSnapshot, snapshotOf } from '../snapshot.ts'
@@ -72,8 +73,16 @@ export function resolveConnectionEnd(
   const parsed = parseName(text, preferredNamespace)
   if (parsed === undefined) return { expandedText: text, snapshot, notes: [] }
   if (parsed.kind === 'Service') return resolveService(parsed, snapshot)
-  return resolvePodOrWorkload(parsed, appliedObjects(input.objects), snapshot, preferredNamespace)
+  return resolvePodOrWorkload(parsed, appliedObjectsOf(input.objects), snapshot, preferredNamespace)
 }
+
+const appliedObjectsOf = memoizeByIdentity((objects: readonly AnyObject[]) => appliedObjects(objects))
+
+const podsAndOwnersOf = memoizeByIdentity((objects: readonly KubeObject[]) => ({
+  byRef: new Map(objects.map((object) => [printRef(refOf(object)), object])),
+  // The input's Pods, and those that its workloads would create, with placeholder addresses where they have none.
+  pods: assumedPods(objects),
+}))
 
 /** Returns `undefined` if the text does not name a Service, a Pod or a workload. */
 function parseName(text: string, preferredNamespace: string | undefined): ParsedName | undefined {
@@ -158,9 +167,7 @@ function workloadNotFoundError(
  * with this name, followed by the Pods of any workload with this name, so that `pod/tea` also finds Deployment `tea`.
  */
 function findPodsByOwnerOrName(kind: string, name: string, objects: readonly KubeObject[]): readonly Pod[] {
-  const byRef = new Map(objects.map((object) => [printRef(refOf(object)), object]))
-  // The input's Pods, and those that its workloads would create, with placeholder addresses where they have none.
-  const pods = assumedPods(objects)
+  const { byRef, pods } = podsAndOwnersOf(objects)
   const exact = kind === 'Pod' ? pods.filter((pod) => pod.name === name) : []
   const owned = pods.filter(({ origin, labels }) => {
     // `origin` names the Pod or workload in the input that this Pod comes from, such as `Deployment shop/tea`.
