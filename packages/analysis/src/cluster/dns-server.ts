@@ -3,13 +3,17 @@
 
 import {
   createDnsServer,
+  createZoneIndex,
   type DnsServer,
   type ListedZone,
   type Listener,
   listClusterZones,
-  plainPorts,
+  type WatchRequest,
+  type ZoneIndex,
 } from '@kubewire/dns-core'
+import { offlinePorts } from '@kubewire/dns-core/internal'
 import { type ClusterSnapshot, type Problem, refOf, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
+import { memoizeByIdentity, memoizeByIdentityAndInput } from '@kubewire/kube-model/internal'
 import { ArgumentError, InputError } from '../errors.ts'
 import { type MountedCorefile, planCorefile } from './corefile.ts'
 
@@ -31,26 +35,40 @@ export function createClusterDns(snapshot: ClusterSnapshot, corefile: MountedCor
   const { value: plans, problems, missingInputs, failure } = planCorefile(corefile)
   if (failure !== undefined) throw new InputError(failure)
   // The server's I/O interface, here backed by the snapshot and `files`.
-  const serverIo = plainPorts({ snapshot, files, localAddresses: dnsPodAddresses(snapshot) })
+  const serverIo = offlinePorts({ snapshot, files, localAddresses: dnsPodAddresses(snapshot) })
   const readFile = (path: string): string | undefined => {
     // Every Pod has these two files, so they are not reported as missing.
     if (!Object.hasOwn(files, path) && !['/etc/resolv.conf', '/etc/hosts'].includes(path))
       missingInputs.add(`file ${path}`)
     return serverIo.readFile(path)
   }
-  return { server: createDnsServer(plans, { ...serverIo, readFile }), problems, missingInputs }
+  const sharedIndex = (request: WatchRequest, keepsZones: boolean): { index: ZoneIndex; close(): void } => ({
+    index: zoneIndexOf(snapshot, { request, keepsZones }),
+    close: () => {},
+  })
+  return { server: createDnsServer(plans, { ...serverIo, readFile, sharedIndex }), problems, missingInputs }
 }
+
+/** Each simulated lookup has its own server, and so an empty cache. They share the index of the objects. */
+const zoneIndexOf = memoizeByIdentityAndInput(
+  (snapshot: ClusterSnapshot, { request, keepsZones }: { request: WatchRequest; keepsZones: boolean }): ZoneIndex => {
+    const index = createZoneIndex({ keepsZones })
+    offlinePorts({ snapshot }).watchCluster(request, index)
+    // It never changes, so it keeps no listeners.
+    return { ...index, onChange: () => {} }
+  },
+)
 
 /**
  * Returns the addresses of the Pods behind the `kube-dns` Service. CoreDNS uses its own addresses to find the name
  * server records of its zones.
  */
-function dnsPodAddresses({ endpointSlices }: ClusterSnapshot): readonly string[] {
+const dnsPodAddresses = memoizeByIdentity(({ endpointSlices }: ClusterSnapshot): readonly string[] => {
   const kubeDnsSlices = [...endpointSlices].filter(
     ({ metadata }) => metadata?.namespace === 'kube-system' && metadata.labels?.[serviceNameLabel] === 'kube-dns',
   )
   return kubeDnsSlices.flatMap(({ endpoints = [] }) => endpoints.flatMap(({ addresses = [] }) => addresses))
-}
+})
 
 /**
  * Returns the server's listener for plain DNS.
@@ -74,10 +92,10 @@ export function forwardLookupZones(server: DnsServer): readonly ListedZone[] {
  * Adds a Namespace for every Service. RBAC may hide the real Namespaces, and the `kubernetes` plugin does not resolve a
  * Service whose Namespace it does not know.
  */
-export function withServiceNamespaces(snapshot: ClusterSnapshot): ClusterSnapshot {
+export const withServiceNamespaces: (snapshot: ClusterSnapshot) => ClusterSnapshot = memoizeByIdentity((snapshot) => {
   const serviceNamespaces = [...snapshot.services].map((service) => ({
     kind: 'Namespace',
     metadata: { name: refOf(service).namespace ?? '' },
   }))
   return { ...snapshot, namespaces: snapshotOf([...serviceNamespaces, ...snapshot.namespaces]).namespaces }
-}
+})
