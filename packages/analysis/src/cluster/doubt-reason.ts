@@ -18,12 +18,35 @@ export interface MissingObject {
   readonly name?: string | undefined
 }
 
-export type DoubtReason =
+type Gap =
   /** Adding the object decides the answer, and so does the setting. */
   | { readonly kind: 'missing'; readonly object?: MissingObject; readonly setting?: Setting }
   /** The field has no list indices, because they change when rules are moved. */
   | { readonly kind: 'invalid'; readonly field: string }
   | { readonly kind: 'unsimulated'; readonly feature: string }
+
+export type DoubtReason = Gap & {
+  /**
+   * The conditions of which the connection needs one, such as `Namespace shop with team in (shop)`. They are sorted, and
+   * identify the doubt in place of the other fields.
+   */
+  readonly needs?: readonly string[]
+}
+
+/** Returns a reason's `needs`, or else a description of the reason. Equal doubts have equal results. */
+export function needsOf(reason: DoubtReason): readonly string[] {
+  if (reason.needs !== undefined) return reason.needs
+  if (reason.kind !== 'missing') return [reason.kind === 'invalid' ? `a valid ${reason.field}` : reason.feature]
+  const { object, setting = {} } = reason
+  const name = [object?.namespace, object?.name].filter(Boolean).join('/')
+  return [[object?.kind, name, ...Object.values(setting)].filter(Boolean).join(' ')]
+}
+
+export const printNeeds = (reason: DoubtReason): string => needsOf(reason).join(' or ')
+
+export function withNeeds(reason: DoubtReason, ...needs: readonly string[]): DoubtReason {
+  return { ...reason, needs: [...new Set(needs)].sort() }
+}
 
 export function missingObject({ kind, namespace, name }: MissingObject, setting?: Setting): DoubtReason {
   return { kind: 'missing', object: { kind, namespace, name }, ...(setting && { setting }) }

@@ -25,6 +25,7 @@ import { diffDns, diffProxy } from './diff.ts'
 import { buildIngressDiff } from './diff-ingress.ts'
 import { type DiffResult, policiesNotCompared } from './diff-result.ts'
 import { buildEnvironmentPairs } from './environment-pairs.ts'
+import { assumeAttachments } from './evaluate/assumed-attachments.ts'
 import { prepareDiffSides } from './evaluate/sides.ts'
 import { podDnsSettingEffects, policyEffects } from './fields/policy-effects.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
@@ -107,9 +108,10 @@ function mergedSection(
 
 /** Compares one pair of inputs. `uncertainties` lists the changes that may affect access but could not be evaluated. */
 function compareInputPair(
-  inputs: readonly [Input, Input],
+  given: readonly [Input, Input],
   options: NonNullable<Parameters<typeof diff>[2]>,
 ): NetworkDiff & { readonly uncertainties: readonly string[] } {
+  const { inputs, notCompared: changedSelectors } = assumeAttachments(given)
   const [before, after] = inputs
   // `prepareDiffSides` adds placeholders for referenced Services and Secrets that the manifests lack.
   const sides = prepareDiffSides(inputs, options.ingress ?? {})
@@ -141,6 +143,7 @@ function compareInputPair(
     ...describePossibleCuts(possibleCuts),
     ...unsimulated.mayAffectAccess,
     ...applications.mayAffectAccess,
+    ...changedSelectors,
     ...connections.notCompared,
     ...endToEnd.notCompared,
   ]

@@ -133,6 +133,7 @@ export function buildDiagnosis(
       backend: _backend,
       otherPaths: _paths,
       isBypassable: _bypass,
+      premise: _premise,
       doubt,
       ...fields
     }): Hop => {

@@ -4,7 +4,7 @@
 
 import type { Explanation, ObjectRef, Position } from '@kubewire/kube-model'
 import type { Doubt } from '../cluster/doubt.ts'
-import type { DoubtReason } from '../cluster/doubt-reason.ts'
+import { type DoubtReason, withNeeds } from '../cluster/doubt-reason.ts'
 import type { CandidateFix } from './edit.ts'
 
 /**
@@ -120,10 +120,20 @@ export interface RoutedBackend {
   readonly port?: string | number | undefined
 }
 
+/** A condition that a passing hop relies on. `diff` compares it, but it changes no verdict. */
+export interface Premise {
+  readonly subject: 'port' | 'certificate'
+  /** Such as `a process on TCP port 8080`. */
+  readonly need: string
+  /** True if nothing in the input shows that the condition is met. */
+  readonly isAssumed: boolean
+}
+
 /** A hop with what only the engine uses. `buildDiagnosis` removes these fields. */
 export interface EngineHop extends Hop, Pick<HopProblem, 'candidateFixes'> {
   /** Why the verdict is `unknown` or, with `doubtsPath`, why the backend is. */
   readonly doubt?: DoubtReason
+  readonly premise?: Premise
   readonly backend?: RoutedBackend
   /** True if the hop denies the client, but the input shows a way around that. */
   readonly isBypassable?: boolean
@@ -161,9 +171,19 @@ export function weakenHop(hop: Hop, { reason, fix = '' }: Pick<Doubt, 'reason' |
   return { ...hop, verdict: 'unknown', doubt: reason, fix, candidateFixes: [] }
 }
 
+/** Says what the connection needs of the object that a hop has a doubt about. */
+export function needing(hop: EngineHop, need: string): EngineHop {
+  return hop.doubt ? { ...hop, doubt: withNeeds(hop.doubt, need) } : hop
+}
+
+/** Returns the hops of a path, and those of the branches that are not reported. */
+export function hopsOfAllBranches(hops: readonly EngineHop[]): readonly EngineHop[] {
+  return hops.flatMap((hop) => [hop, ...(hop.otherPaths ?? []).flatMap(hopsOfAllBranches)])
+}
+
 /** Returns the hops that have a doubt, also those of the branches that are not reported. */
 export function doubtfulHops(hops: readonly EngineHop[]): readonly EngineHop[] {
-  return hops.flatMap((hop) => [...(hop.doubt ? [hop] : []), ...(hop.otherPaths ?? []).flatMap(doubtfulHops)])
+  return hopsOfAllBranches(hops).filter(({ doubt }) => doubt)
 }
 
 /** Returns the Service ports that the last routing step leads to, in all branches that do not fail. */

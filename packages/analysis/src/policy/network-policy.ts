@@ -11,11 +11,12 @@ import {
   type Labels,
   matchesSelector,
   parseCidrSloppy,
+  printSelector,
   selectorOf,
 } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Doubt } from '../cluster/doubt.ts'
-import { missingObject, missingSetting, unsimulated } from '../cluster/doubt-reason.ts'
+import { missingObject, missingSetting, needsOf, printNeeds, unsimulated, withNeeds } from '../cluster/doubt-reason.ts'
 import { privateNetworks } from '../cluster/networks.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { declaredPorts } from '../input/pod-ports.ts'
@@ -133,16 +134,26 @@ export function selectsLabels(selector: LabelSelector | undefined, labels: Label
   return requirements !== undefined && matchesSelector(requirements, labels)
 }
 
-/** Three-valued OR: true if any match is true, else the first undecided match, else false. */
-function anyMatch(matches: readonly PolicyMatch[]): PolicyMatch {
+/** Three-valued OR: true if any match is true, else the first undecided match with the needs of all, else false. */
+export function anyMatch(matches: readonly PolicyMatch[]): PolicyMatch {
   if (matches.includes(true)) return true
-  return matches.find((match) => match !== false) ?? false
+  return mergeDoubts(matches, (reasons) => reasons.flatMap(needsOf)) ?? false
 }
 
-/** Three-valued AND: false if any match is false, else the first undecided match, else true. */
+/** Three-valued AND: false if any match is false, else the first undecided match with the needs of all, else true. */
 export function allMatch(matches: readonly PolicyMatch[]): PolicyMatch {
   if (matches.includes(false)) return false
-  return matches.find((match) => match !== true) ?? true
+  return mergeDoubts(matches, (reasons) => [[...new Set(reasons.map(printNeeds))].sort().join(' and ')]) ?? true
+}
+
+function mergeDoubts(
+  matches: readonly PolicyMatch[],
+  mergeNeeds: (reasons: readonly Doubt['reason'][]) => readonly string[],
+): Doubt | undefined {
+  const doubts = matches.filter((match) => typeof match === 'object')
+  const [first] = doubts
+  if (first === undefined || doubts.length === 1) return first
+  return { ...first, reason: withNeeds(first.reason, ...mergeNeeds(doubts.map(({ reason }) => reason))) }
 }
 
 /** Matches a rule's ports against a connection. A named port is looked up in the destination Pod. */
@@ -190,14 +201,17 @@ export function matchNamespace(selector: LabelSelector, name: string, environmen
         return matchesSelector([requirement], allLabels)
       return {
         what: `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`,
-        reason: missingObject({ kind: 'Namespace', name }, { name: 'complete' }),
+        reason: withNeeds(
+          missingObject({ kind: 'Namespace', name }, { name: 'complete' }),
+          `Namespace ${name} with ${printSelector([{ ...requirement, values: requirement.values.toSorted() }])}`,
+        ),
         fix: 'add the Namespace',
       }
     }),
   )
 }
 
-const namespaceNameLabel = 'kubernetes.io/metadata.name'
+export const namespaceNameLabel = 'kubernetes.io/metadata.name'
 
 function matchPeer(
   { ipBlock, podSelector, namespaceSelector }: PolicyPeer,

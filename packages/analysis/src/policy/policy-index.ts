@@ -15,6 +15,7 @@ import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import {
   allMatch,
+  anyMatch,
   type Direction,
   type Flow,
   type FlowEnd,
@@ -129,7 +130,7 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
     const results = rules.map(({ peersMatch, portsMatch }) => allMatch([peersMatch, portsMatch]))
     if (results.includes(true)) return { verdict: true }
     const [undecided] = undecidedByUnknownPolicies(unevaluated, pod, direction)
-    if (undecided !== undefined) return undecided
+    if (undecided !== undefined) return { ...undecided, verdict: anyMatch([undecided.verdict, ...results]) }
     if (policies.length === 0) return { verdict: true }
     for (const policy of policies) {
       const [doubt] = cluster.doubts.objects([refOf(policy)])
@@ -138,7 +139,7 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
     // No rule allows the connection for certain, so look for an undecided one.
     const undecidedIndex = results.findIndex((one) => one !== false)
     if (undecidedIndex >= 0)
-      return { verdict: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
+      return { verdict: anyMatch(results), undecidedPolicy: rules[undecidedIndex]?.policy }
     // Whether NetworkPolicy applies to a hostNetwork Pod depends on the network plugin.
     if (pod.spec.hostNetwork) return { verdict: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
     // The Pod is isolated and no rule matches, which leaves only connections from its own node.

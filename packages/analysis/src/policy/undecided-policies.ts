@@ -3,7 +3,7 @@
 
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { Doubt } from '../cluster/doubt.ts'
-import { invalidField, missingObject, unsimulated } from '../cluster/doubt-reason.ts'
+import { invalidField, missingObject, printNeeds, unsimulated, withNeeds } from '../cluster/doubt-reason.ts'
 import { wasListed } from '../input/completeness.ts'
 import type { Input, Skipped } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
@@ -78,7 +78,10 @@ export function undecidedByOtherApiOrRbac(
   if (applicable.length > 0) {
     const names = [...new Set(applicable.map((policy) => printRef(otherApiPolicyRef(policy))))].slice(0, 5)
     const what = `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`
-    return { undecidedPolicy: applicable[0], verdict: notEvaluated(what, 'policy of another API') }
+    const doubt = notEvaluated(what, 'policy of another API')
+    if (verdict === true) return { undecidedPolicy: applicable[0], verdict: doubt }
+    const needs = ['a policy of another API that allows it', ...(verdict ? [printNeeds(verdict.reason)] : [])]
+    return { undecidedPolicy: applicable[0], verdict: { ...doubt, reason: withNeeds(doubt.reason, ...needs) } }
   }
   // Only what could be listed counts here, even if the input is declared to be complete.
   const hiddenKind = partlyListedKinds.find((kind) => matters(kind) && !wasListed(input, kind, pod.namespace))

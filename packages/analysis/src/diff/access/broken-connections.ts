@@ -7,10 +7,8 @@
 // stops working. In an entry, `subject` is the host or Service, `question` is the connection, and `witness` is an
 // example.
 
-import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/explain-context.ts'
-import { parseConnectionTarget } from '../../engine/read-question.ts'
-import { listPublications, type Publication } from '../../engine/web/publications.ts'
 import type { Input } from '../../input/input.ts'
 import { buildAssumedSecrets, withSecrets } from '../../input/referenced-secrets.ts'
 import { classifyDifference } from '../classify/classify.ts'
@@ -44,10 +42,9 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
   const entriesOf = (check: ConnectionCheck): readonly AccessEntry[] => {
     // `check.follow` simulates the connection, and `answerFromHops` reduces its steps to an answer. The client is put
     // on the private network, so that it reaches internal load balancers too.
-    const answerIn = (context: ExplainContext, old?: AccessAnswer): AccessAnswer =>
-      answerFromHops(check.follow({ ...context, isOnPrivateNetwork: true }), old)
-    const oldAnswer = answerIn(before)
-    const newAnswer = answerIn(after, oldAnswer)
+    const oldHops = check.follow({ ...before, isOnPrivateNetwork: true })
+    const oldAnswer = answerFromHops(oldHops)
+    const newAnswer = answerFromHops(check.follow({ ...after, isOnPrivateNetwork: true }), oldHops)
     // An entry suggests an `explain` command that reproduces the change, but from a client on the internet. Omit the
     // command if that client's old outcome differs from that of the client on the private network.
     const isSeenOnlyPrivately =
@@ -73,7 +70,7 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
     },
   )
   return {
-    entries: [...lostEndpointEntries(inputs), ...nameEntries, ...simulatedEntries, ...unverifiablePortEntries(inputs)],
+    entries: [...lostEndpointEntries(inputs), ...nameEntries, ...simulatedEntries],
     notCompared:
       omittedUrlCount === 0 ? [] : [`the verdicts of ${omittedUrlCount} more URLs that the change may affect`],
   }
@@ -126,31 +123,4 @@ export function lostEndpointEntries(inputs: Inputs): readonly AccessEntry[] {
       return buildConnectionEntries(inputs, sample, oldAnswer, newAnswer, workloads)
     }),
   )
-}
-
-/**
- * Returns an entry for each rule whose backend port has changed, if the backend's Service is not in the input. The
- * connection's result is then `unknown` on both sides, so comparing the results would miss the change.
- */
-function unverifiablePortEntries(inputs: Inputs): readonly AccessEntry[] {
-  const [before, after] = inputs
-  const ruleKeyOf = ({ sampleRequest, service }: Publication): string => `${sampleRequest.to} ${printRef(service)}`
-  // A publication is one backend of an Ingress or route rule. Its `sampleRequest.to` is a sample URL for that rule.
-  const oldByRule = groupBy(listPublications(before), ruleKeyOf)
-  return listPublications(after).flatMap((publication) => {
-    const { owner, service, port, sampleRequest, isSecondaryScheme } = publication
-    // An Ingress rule is listed for both HTTP and HTTPS, so the copy for the secondary scheme is skipped.
-    if (isSecondaryScheme || after.snapshot.services.get(service.name, service.namespace) !== undefined) return []
-    const oldPorts = oldByRule.get(ruleKeyOf(publication))?.map(({ port }) => port)
-    if (oldPorts === undefined || oldPorts.includes(port)) return []
-    const { to } = sampleRequest
-    const subject = `host ${parseConnectionTarget(sampleRequest).host}`
-    const text = `unknown: ${printRef(service)} is not in the input, and may have no port ${port}`
-    return buildConnectionEntries(
-      inputs,
-      { subject, question: `${to} from outside`, client: 'a client outside', request: to, explainArgs: [to] },
-      { outcome: 'unknown', text: `port ${oldPorts.join(' or ')} of ${printRef(service)}` },
-      { outcome: 'unknown', text, uncertainties: [text], objects: [owner] },
-    )
-  })
 }

@@ -68,7 +68,7 @@ export function servicePolicyEntries(
   const findings = pairs.flatMap((pair) => compareClientsToCallees(sides, pair))
   const groups = groupBy(
     findings,
-    ({ calleeKey, oldAnswer, newAnswer }) => `${calleeKey} ${oldAnswer.outcome} ${newAnswer.outcome}`,
+    ({ section, calleeKey, oldAnswer, newAnswer }) => `${section} ${calleeKey} ${oldAnswer.outcome} ${newAnswer.outcome}`,
   )
   // A client that is not a workload comes last.
   const positions = new Map([...sides[1].podsByWorkload.keys()].map((name, index) => [name, index]))
@@ -134,11 +134,14 @@ function buildServiceEntry(
     request: `${callee.protocolAndPort} of ${callee.destinationName}`,
     explainArgs: explainArgs(callee, after.podsByWorkload.get(clientName)?.ref),
   }
+  // Two answers that read alike differ in their doubts.
+  const print = ({ text, uncertainties = [] }: AccessAnswer): string =>
+    oldAnswer.text === newAnswer.text && uncertainties.length > 0 ? `${text}; needs ${uncertainties.join(', and ')}` : text
   const change = {
     subject: callee.destinationName,
     question: `${callee.protocolAndPort} from ${printClients(clients)}`,
-    before: oldAnswer.text,
-    after: newAnswer.text,
+    before: print(oldAnswer),
+    after: print(newAnswer),
     witness: buildWitness(inputs, sample, oldAnswer, newAnswer, objects),
   }
   const affectedWorkloads = [

@@ -41,6 +41,9 @@ export function classifyDifference(
   if (mayBeAdmitted(oldAnswer) && hasNewUncertainty && !isCertainCut)
     return [findingOf(oldAnswer, newAnswer, 'doubtful')]
   if (oldAnswer.outcome === newAnswer.outcome) {
+    // One end's policies have come to allow the connection, and those of the other end are still undecided.
+    const hasLostUncertainty = (newAnswer.uncertainties?.length ?? 0) < (oldAnswer.uncertainties?.length ?? 0)
+    if (checkKind === 'policy' && hasLostUncertainty) return [findingOf(oldAnswer, newAnswer, 'opened')]
     if (checkKind !== 'entry') return []
     // An external client with the same outcome on both sides may still get other guards, backends or responses.
     if (mayBeAdmitted(newAnswer)) return classifyBothAdmitted(oldAnswer, newAnswer, context)

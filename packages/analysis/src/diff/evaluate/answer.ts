@@ -22,8 +22,8 @@ export interface AccessAnswer {
   /** The node port, if the Service sets it explicitly. */
   readonly nodePort?: number | undefined
   /**
-   * For `unknown`: the reasons for the uncertainty. If only the new side has a reason, the change may break the
-   * connection.
+   * What the connection needs that the input does not show. If only the new side has such a need, the change may break
+   * the connection.
    */
   readonly uncertainties?: readonly string[]
   /** The source ranges that the network path allows, such as `10.0.0.0/8` or `any client`. */

@@ -2,38 +2,52 @@
 // `explain` followed or from the endpoints of a Service port.
 
 import { refOf, type Service } from '@kubewire/kube-model'
-import { decidingHop, doubtfulHops, type EngineHop, type Hop, verdictOf } from '../../engine/hop.ts'
+import { printNeeds } from '../../cluster/doubt-reason.ts'
+import { decidingHop, type EngineHop, type Hop, hopsOfAllBranches, verdictOf } from '../../engine/hop.ts'
 import type { Input } from '../../input/input.ts'
 import { endpointSlicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import type { AccessAnswer } from './answer.ts'
 
 const outcomeByVerdict = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fails: 'not-admitted' } as const
 
-const reasonOf = ({ doubt }: EngineHop): string => JSON.stringify(doubt)
-
 /**
  * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares. Its
- * `uncertainties` are the reasons of all its doubts.
+ * `uncertainties` are the needs of all its doubts and assumptions.
  *
- * @param oldAnswer - given for the new side, whose text then describes a doubt that the change adds
+ * @param oldHops - given for the new side, whose text then describes an uncertainty that the change adds
  */
-export function answerFromHops(hops: readonly Hop[], oldAnswer?: AccessAnswer): AccessAnswer {
+export function answerFromHops(hops: readonly Hop[], oldHops?: readonly Hop[]): AccessAnswer {
   const outcome = outcomeByVerdict[verdictOf(hops)]
-  const doubtful = outcome === 'not-admitted' ? [] : doubtfulHops(hops)
-  const gained = oldAnswer && doubtful.find((hop) => !oldAnswer.uncertainties?.includes(reasonOf(hop)))
+  const old = oldHops && hopsOfAllBranches(oldHops)
+  // An assumption is not new if the old path did not get that far, as when a Gateway or workload joins the files.
+  const isComparable = ({ doubt, premise }: EngineHop): boolean =>
+    doubt !== undefined || (old?.some((hop) => hop.premise?.subject === premise?.subject) ?? true)
+  const uncertain = (outcome === 'not-admitted' ? [] : hopsOfAllBranches(hops)).filter(
+    (hop) => uncertaintiesOf(hop).length > 0 && isComparable(hop),
+  )
+  const oldUncertainties = old?.flatMap(uncertaintiesOf)
+  const isGained = (need: string): boolean => oldUncertainties?.includes(need) === false
+  const gained = uncertain.find((hop) => uncertaintiesOf(hop).some(isGained))
   const deciding =
     gained ?? (outcome === 'unknown' ? hops.findLast(({ verdict }) => verdict === 'unknown') : decidingHop(hops))
+  const isSelfExplanatory = gained === undefined || (gained.doubt && !old?.some(({ what }) => what === gained.what))
+  const needs = isSelfExplanatory ? '' : `; it now needs ${uncertaintiesOf(gained).find(isGained)}`
   return {
     outcome,
-    text: deciding ? printHop(deciding) : 'reaches',
-    uncertainties: doubtful.map(reasonOf),
+    text: (deciding ? printHop(deciding) : 'reaches') + needs,
+    uncertainties: uncertain.flatMap(uncertaintiesOf),
     objects: hops.flatMap(({ objects }) => objects),
   }
 }
 
+function uncertaintiesOf({ doubt, premise }: EngineHop): readonly string[] {
+  return [...(doubt ? [printNeeds(doubt)] : []), ...(premise?.isAssumed ? [premise.need] : [])]
+}
+
 /** A hop that passes has a doubt only about its backend. */
-function printHop({ verdict, what }: Hop): string {
-  return verdict === 'reaches' ? 'unknown: a conflicting rule may send it to another backend' : `${verdict}: ${what}`
+function printHop({ verdict, what, doubt }: EngineHop): string {
+  if (verdict !== 'reaches') return `${verdict}: ${what}`
+  return doubt ? 'unknown: a conflicting rule may send it to another backend' : `assumed: ${what}`
 }
 
 /**

@@ -2,9 +2,12 @@
 // checks both ends of a connection to a Service port, and `createPodPolicyEvaluator` checks one end of any connection.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { type Callee, evaluatePolicyAccess } from '../../engine/policy/connections.ts'
+import type { Doubt } from '../../cluster/doubt.ts'
+import { printNeeds } from '../../cluster/doubt-reason.ts'
+import { type Callee, decidePolicyAccess } from '../../engine/policy/connections.ts'
 import {
   allMatch,
+  anyMatch,
   type Direction,
   type FlowEnd,
   matchPeers,
@@ -19,7 +22,7 @@ import type { AccessAnswer } from './answer.ts'
 const answerByPolicyAccess = {
   allowed: { outcome: 'admitted', text: 'allowed' },
   'partly allowed': { outcome: 'partly', text: 'partly allowed' },
-  'not known': { outcome: 'unknown', text: 'not known', uncertainties: ['a policy may deny it'] },
+  'not known': { outcome: 'unknown', text: 'not known' },
   denied: { outcome: 'not-admitted', text: 'denied' },
 } as const satisfies Record<string, AccessAnswer>
 
@@ -32,7 +35,14 @@ export function evaluatePoliciesAtBothEnds(
   from: FlowEnd,
   callee: Callee | undefined,
 ): AccessAnswer {
-  return answerByPolicyAccess[callee === undefined ? 'denied' : evaluatePolicyAccess(context, from, callee)]
+  if (callee === undefined) return answerByPolicyAccess.denied
+  const { access, doubts } = decidePolicyAccess(context, from, callee)
+  return withDoubts(answerByPolicyAccess[access], doubts)
+}
+
+function withDoubts(answer: AccessAnswer, doubts: readonly Doubt[]): AccessAnswer {
+  if (doubts.length === 0) return answer
+  return { ...answer, uncertainties: [...new Set(doubts.map(({ reason }) => printNeeds(reason)))].sort() }
 }
 
 /**
@@ -84,12 +94,11 @@ export function createPodPolicyEvaluator(
     }
     const peers = direction === 'ingress' ? { from: peer, to: testedPeer } : { from: testedPeer, to: peer }
     const flow = { ...peers, protocol, port: portBySide[sideIndex] }
-    const matches = rules.map((rule) =>
-      allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),
+    const match = anyMatch(
+      rules.map((rule) => allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)])),
     )
-    if (matches.includes(true)) return answerByPolicyAccess.allowed
-    // A match is true, false, or a string that says why it could not be decided.
-    return matches.some((match) => match !== false) ? answerByPolicyAccess['not known'] : answerByPolicyAccess.denied
+    if (typeof match === 'object') return withDoubts(answerByPolicyAccess['not known'], [match])
+    return match ? answerByPolicyAccess.allowed : answerByPolicyAccess.denied
   }
   return { policyNames: policies.map(keyOf), answer }
 }

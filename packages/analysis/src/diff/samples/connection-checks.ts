@@ -13,6 +13,7 @@ import type { Hop } from '../../engine/hop.ts'
 import { runPlan } from '../../engine/hops.ts'
 import { nextStep, type StepPlan, splitTraffic } from '../../engine/plan.ts'
 import { parseConnectionTarget } from '../../engine/read-question.ts'
+import { explainNoReadyEndpoint } from '../../engine/service/no-backend.ts'
 import { findPortByNumber } from '../../engine/service/service-addresses.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from '../../engine/service/service-endpoints.ts'
 import { followPublishedHost, listPublications, type Publication } from '../../engine/web/publications.ts'
@@ -129,10 +130,13 @@ function publicationsByDistance(
   const withoutGateway = new Set(
     newPublications.flatMap(({ owner, lacksGateway }) => (lacksGateway ? printRef(owner) : [])),
   )
+  // Without a Gateway, the scheme and port are guessed from the route's parentRefs.
+  const withoutListener = ({ sampleRequest }: Publication): string => sampleRequest.to.replace(/^https?:\/\/|:\d+/g, '')
+  const guessedUrls = new Set(newPublications.filter(({ lacksGateway }) => lacksGateway).map(withoutListener))
   const ranked = [
     ...newPublications.filter(({ sampleRequest }) => oldUrls.has(sampleRequest.to)),
-    ...listPublications(before).filter(
-      ({ owner, lacksGateway }) => !lacksGateway && withoutGateway.has(printRef(owner)),
+    ...listPublications(before).filter((old) =>
+      old.lacksGateway ? guessedUrls.has(withoutListener(old)) : withoutGateway.has(printRef(old.owner)),
     ),
   ]
     // An Ingress has publications for both HTTP and HTTPS. The secondary one, such as HTTP for an Ingress with TLS, is
@@ -171,7 +175,10 @@ function urlCheck(request: Publication['sampleRequest']): ConnectionCheck {
   }
 }
 
-/** Returns a connection to the endpoints of each Service port in `namespaces` that has endpoints on both sides. */
+/**
+ * Returns a connection to the endpoints of each Service port in `namespaces` that has endpoints on both sides, or
+ * on neither. `lostEndpointEntries` covers a port that loses them.
+ */
 function servicePortChecks(
   inputs: readonly [Input, Input],
   namespaces: ReadonlySet<string>,
@@ -182,16 +189,34 @@ function servicePortChecks(
       (newService.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
         const ref = refOf(newService, 'Service')
         const plansIn = (context: ExplainContext): readonly StepPlan[] => endpointPlans(context, ref, port, protocol)
-        if (inputs.some((input) => plansIn(workloadIndexOf(input).context).length === 0)) return []
+        const [oldCount, newCount] = inputs.map((input) => plansIn(workloadIndexOf(input).context).length)
+        if ((oldCount === 0) !== (newCount === 0)) return []
+        if (newCount === 0 && !isChangedPort(inputs, ref, port, protocol)) return []
+        const follow = (context: ExplainContext): readonly Hop[] =>
+          newCount === 0 ? withoutEndpoints(context, ref, port, protocol) : runPlan(context, [splitTraffic(plansIn(context), 'endpoints')])
         return {
           subject: printRef(ref),
           question: `${protocol} ${port}`,
           client: anyPod.name,
           request: `${protocol} ${port} of Service ${keyOf(newService)}`,
-          follow: (context: ExplainContext) => runPlan(context, [splitTraffic(plansIn(context), 'endpoints')]),
+          follow,
         }
       }),
     )
+}
+
+/** Reports whether both sides have the port, and the Service differs. An ExternalName Service has no endpoints. */
+function isChangedPort(inputs: readonly [Input, Input], ref: ObjectRef, port: number, protocol: string): boolean {
+  const hasPort = ({ snapshot }: Input): boolean => {
+    const service = snapshot.services.get(ref.name, ref.namespace)
+    return service !== undefined && service.spec?.type !== 'ExternalName' && !!findPortByNumber(service, port, protocol)
+  }
+  return differingObjects(inputs).has(printRef(ref)) && inputs.every(hasPort)
+}
+
+function withoutEndpoints(context: ExplainContext, ref: ObjectRef, port: number, protocol: string): readonly Hop[] {
+  const service = context.snapshot.services.get(ref.name, ref.namespace)
+  return service ? [explainNoReadyEndpoint(context, service, findPortByNumber(service, port, protocol))] : []
 }
 
 /** A client Pod that is not in the input. */

@@ -18,12 +18,13 @@ import { watchDoubts } from '../../cluster/controller-doubts.ts'
 import { notInInput } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { attachedPolicies, routeOrGatewayManifest } from '../../input/attached-policies.ts'
+import { isIssuedSecret } from '../../input/issued-secrets.ts'
 import { findMissingGatewayReference } from '../../input/settings-references.ts'
 import { isSpecMandatedReason, placeholderTlsSecretName } from '../../input/spec-gateways.ts'
 import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import { isVendorNetworking } from '../../input/vendor-objects.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
-import { failingHop, type Hop, unknownHop } from '../hop.ts'
+import { failingHop, type Hop, needing, type Premise, unknownHop } from '../hop.ts'
 import type { WebRequest } from '../web/web-request.ts'
 import { checkGatewayStatus } from './gateway-status.ts'
 
@@ -53,27 +54,24 @@ export function checkWatched(
 
 /**
  * Returns a hop if the listener cannot carry traffic: it is invalid, is not programmed, or lacks its Gateway,
- * GatewayClass or TLS Secret.
+ * GatewayClass or TLS Secret. `route` is the route that takes the connection, if there is one.
  */
 export function checkListener(
   context: ExplainContext,
   { gateway, nginxModel, routes, isMissingFromInput }: ParentGateway,
   listener: ResolvedListener,
+  route: ResolvedRoute | undefined,
 ): readonly Hop[] {
-  if (isMissingFromInput)
-    return [
-      missingObjectHop(context, 'route', gateway.ref, {
-        object: routes[0]?.ref,
-        field: 'spec.parentRefs',
-        fix: 'correct the reference, or create the Gateway',
-      }),
-    ]
+  if (isMissingFromInput) {
+    const hop = missingObjectHop(context, 'route', gateway.ref, {
+      object: routes[0]?.ref,
+      field: 'spec.parentRefs',
+      fix: 'correct the reference, or create the Gateway',
+    })
+    return [route ? needing(hop, printListenerNeed(gateway, route)) : hop]
+  }
   const { fault: failure, ref, object } = listener
-  const secrets = (object.tls?.certificateRefs ?? []).map(({ name, namespace = ref.namespace ?? '' }) => ({
-    kind: 'Secret',
-    namespace,
-    name,
-  }))
+  const secrets = certificateSecretsOf(listener)
   // For a controller that is not simulated, trust the error only if every conformant implementation would report it.
   if (failure !== undefined && (nginxModel !== undefined || isSpecMandatedReason(failure.reason))) {
     const problem = {
@@ -87,8 +85,10 @@ export function checkListener(
     if (failure.reason !== 'RefNotPermitted' || context.inputHasAll('ReferenceGrant'))
       return [failingHop('route', { ...problem, fix: 'correct the listener' })]
     // The grant may exist outside the input.
-    const { namespace } = secrets.find((secret) => secret.namespace !== ref.namespace) ?? {}
-    return [unknownHop('route', { ...problem, ...notInInput(context.input, { kind: 'ReferenceGrant', namespace }) })]
+    const foreign = secrets.filter((secret) => secret.namespace !== ref.namespace)
+    const grant = { kind: 'ReferenceGrant', namespace: foreign[0]?.namespace }
+    const need = `a grant from ${ref.kind}s of ${ref.namespace} to ${printSorted(foreign.map(printRef))}`
+    return [needing(unknownHop('route', { ...problem, ...notInInput(context.input, grant) }), need)]
   }
   // `placeholderTlsSecretName` is a placeholder for a certificate that the implementation provides without a Secret.
   const [missingSecret] = secrets.filter(
@@ -121,6 +121,36 @@ export function checkListener(
       ),
     ]
   return checkGatewayStatus(context, gateway.ref, listener)
+}
+
+const printSorted = (texts: readonly string[]): string => [...new Set(texts)].sort().join(' and ')
+
+function printListenerNeed(gateway: ResolvedGateway, route: ResolvedRoute): string {
+  const listeners = (route.object.spec?.parentRefs ?? [])
+    .filter((parentRef) => parentKey(route.ref, parentRef) === printRef(gateway.ref))
+    .map(({ sectionName, port }) =>
+      [sectionName ? `the listener ${sectionName}` : 'any listener', port && `on port ${port}`].filter(Boolean).join(' '),
+    )
+  return `${printRef(gateway.ref)} with ${printSorted(listeners)}`
+}
+
+function certificateSecretsOf({ object, ref }: ResolvedListener): readonly Required<ObjectRef>[] {
+  const references = object.tls?.certificateRefs ?? []
+  return references.map(({ name, namespace = ref.namespace ?? '' }) => ({ kind: 'Secret', namespace, name }))
+}
+
+/** Returns what a listener that terminates TLS needs of its Secrets. */
+export function certificatePremise(
+  { input, snapshot }: ExplainContext,
+  { gateway }: ParentGateway,
+  listener: ResolvedListener,
+): { readonly premise?: Premise } {
+  const secrets = certificateSecretsOf(listener).filter(({ name }) => name !== placeholderTlsSecretName)
+  if (secrets.length === 0) return {}
+  const assumed = secrets.filter(
+    (secret) => !snapshot.secrets.get(secret.name, secret.namespace) && !isIssuedSecret(input.objects, secret, gateway.object),
+  )
+  return { premise: { subject: 'certificate', need: printSorted(assumed.map(printRef)), isAssumed: assumed.length > 0 } }
 }
 
 /**

@@ -31,6 +31,7 @@ import { applyPathModifier, buildRouteBackendRequest } from '../web/sent-request
 import type { WebRequest } from '../web/web-request.ts'
 import { isAcmeChallenge, routeFieldLocator } from './gateway-access.ts'
 import {
+  certificatePremise,
   checkListener,
   checkRouteAttachment,
   checkVendorPolicies,
@@ -58,10 +59,10 @@ export function throughHttpRoutes(
   const listeners = listenersFor(parent, request)
   const [listener] = listeners
   if (listener === undefined) return { plan: [noListenerHop(context, parent, request, request.scheme.toUpperCase())] }
-  const listenerProblems = checkListener(context, parent, listener)
+  const chosen = chooseRule(listeners, request, nginxModel, gateway.ref)
+  const listenerProblems = checkListener(context, parent, listener, chosen?.route)
   // The simulated controller has no rules on an invalid listener, even if the input merely lacks an object.
   if (listenerProblems[0]?.verdict === 'fails' || (nginxModel && listener.fault)) return { plan: listenerProblems }
-  const chosen = chooseRule(listeners, request, nginxModel, gateway.ref)
   if (chosen === undefined) return { plan: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
   // `rule` has its backends and filters resolved, whereas `declaredRule` is the same rule as written in the manifest.
   const { route, rule, isChoiceUncertain } = chosen
@@ -101,7 +102,7 @@ export function throughHttpRoutes(
     [gateway.ref, route.ref],
   )
   return {
-    plan: continueUnlessFailed([matchedRuleHop, ...checks, ...(accessChecks ?? [])], () =>
+    plan: continueUnlessFailed([{ ...matchedRuleHop, ...certificatePremise(context, parent, listener) }, ...checks, ...(accessChecks ?? [])], () =>
       mayNeedNoBackend ? [] : planRouteBackends(context, parent, from, route, [rule]),
     ),
     hasRule: true,

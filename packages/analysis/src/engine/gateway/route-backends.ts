@@ -13,8 +13,9 @@ import { backendRefsWithWeight } from '../../input/served-routes.ts'
 import { caRefsOf, extensionRefsOf, findMissingReference } from '../../input/settings-references.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
-import { failingHop, type Hop, unknownHop } from '../hop.ts'
+import { failingHop, type Hop, needing, unknownHop } from '../hop.ts'
 import { continueAfter, nextStep, type StepPlan, splitTraffic } from '../plan.ts'
+import { printBackendNeed } from '../web/backend-hop.ts'
 import type { ParentGateway } from './gateway-checks.ts'
 
 /** Lists the backends that receive traffic, with their percentages if there are several. */
@@ -119,7 +120,10 @@ function planBackendRef(
   ]
   if (target?.failure === undefined) return plan
   const problem = { ...origin, what: target.failure }
-  if (target.lacksGrant) return [missingGrantHop(context, problem, service)]
+  if (target.lacksGrant) {
+    const need = `a grant from ${route.kind}s of ${route.namespace} to ${printBackendNeed({ service, port, protocol })}`
+    return [needing(missingGrantHop(context, problem, service), need)]
+  }
   const missing = findMissingReference(context.snapshot, settingRefs)
   if (nginxModel !== undefined && missing !== undefined && !context.inputHasAll(missing.kind, missing.namespace))
     return [missingObjectHop(context, 'route', missing, { fix: `create the ${missing.kind}` }), ...plan]

@@ -12,6 +12,7 @@ import { continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop } fr
 import { forkAlternatives, type StepPlan } from '../plan.ts'
 import type { WebRequest } from '../web/web-request.ts'
 import {
+  certificatePremise,
   checkListener,
   checkRouteAttachment,
   checkVendorPolicies,
@@ -53,7 +54,7 @@ export function throughStreamRoutes(
       }),
     ]
   if (listener === undefined) return [noListenerHop(context, parent, request, 'TLS')]
-  return continueUnlessFailed(checkListener(context, parent, listener), (): StepPlan => {
+  return continueUnlessFailed(checkListener(context, parent, listener, routes[0]), (): StepPlan => {
     const [oldest] = routes
     if (oldest === undefined) return [noRouteHop(context, parent, listener, request)]
     // The oldest route wins. If a route has no `creationTimestamp`, as in manifest files, the order is unknown and
@@ -102,12 +103,10 @@ function throughRoute(
     : `listener ${listener.object.name} of ${printRef(object)}`
   const decryption =
     !parent.isMissingFromInput && isTerminatingTlsListener(listener.object) ? ', which terminates TLS,' : ''
+  const what = `${printRef(route.ref)} on ${parentName}${decryption} leads to ${backends}`
   return continueUnlessFailed(
     [
-      passingHop('route', `${printRef(route.ref)} on ${parentName}${decryption} leads to ${backends}`, [
-        object,
-        route.ref,
-      ]),
+      { ...passingHop('route', what, [object, route.ref]), ...certificatePremise(context, parent, listener) },
       ...checkRouteStatus(routeManifest(context.snapshot, route.ref), object),
       ...checkVendorPolicies(context, [route.ref, object]),
     ],

@@ -3,6 +3,7 @@
 // kube-proxy. A `FlowEnd` is one end of a connection, such as a Pod or an IP address.
 
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
+import type { Doubt } from '../../cluster/doubt.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { declaredPorts } from '../../input/pod-ports.ts'
 import { isExposedService } from '../../input/service-entry-points.ts'
@@ -87,21 +88,29 @@ export function buildCallees(context: ExplainContext): ReadonlyMap<string, Calle
 }
 
 /** Evaluates the client's egress policies and the ingress policies of each endpoint. */
-export function evaluatePolicyAccess(
+export function evaluatePolicyAccess(context: ExplainContext, from: FlowEnd, callee: Callee): PolicyAccess {
+  return decidePolicyAccess(context, from, callee).access
+}
+
+/** Like `evaluatePolicyAccess`, but also returns the doubts of both ends for each endpoint that may be allowed. */
+export function decidePolicyAccess(
   { policies }: ExplainContext,
   from: FlowEnd,
   { endpoints, protocol }: Callee,
-): PolicyAccess {
-  const endpointDecisions = endpoints.map(({ peer: to, port }) => {
+): { readonly access: PolicyAccess; readonly doubts: readonly Doubt[] } {
+  const verdictsByEndpoint = endpoints.map(({ peer: to, port }) => {
     // The DNS Pod is only assumed, so the policies that select it are not known. Check only the client's egress.
     const isAssumedDnsPod = to.kind === 'pod' && to.pod === typicalDnsPod
     const directions = isAssumedDnsPod ? (['egress'] as const) : (['egress', 'ingress'] as const)
-    return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).verdict))
+    return directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).verdict)
   })
-  // A decision is true, false, or a string that says why it could not be made.
-  if (endpointDecisions.includes(true) && endpointDecisions.includes(false)) return 'partly allowed'
-  if (endpointDecisions.some((match) => typeof match === 'object')) return 'not known'
-  return endpointDecisions[0] ? 'allowed' : 'denied'
+  const decisions = verdictsByEndpoint.map(allMatch)
+  const doubts = verdictsByEndpoint
+    .filter((verdicts) => !verdicts.includes(false))
+    .flatMap((verdicts) => verdicts.filter((verdict) => typeof verdict === 'object'))
+  if (decisions.includes(true) && decisions.includes(false)) return { access: 'partly allowed', doubts }
+  if (doubts.length > 0) return { access: 'not known', doubts }
+  return { access: decisions[0] ? 'allowed' : 'denied', doubts }
 }
 
 /**

@@ -4,16 +4,16 @@
 // A hop's stage is `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
 
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
-import { invalidField, missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
+import { invalidField, missingObject, unsimulated, withNeeds } from '../../cluster/doubt-reason.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
-import { declaredPorts, probablyLacksPort } from '../../input/pod-ports.ts'
+import { declaredPorts, mentionsPort, probablyLacksPort } from '../../input/pod-ports.ts'
 import { printLabels } from '../../input/selector-miss.ts'
 import { runsSameProgram, splitSelectedPodsByPort } from '../../input/stray-pods.ts'
 import { type Flow, policyRulesOf } from '../../policy/network-policy.ts'
 import { printPeer } from '../clients/peers.ts'
 import { withField } from '../edit.ts'
 import { type ExplainContext, noteAssumption } from '../explain-context.ts'
-import { type Hop, type HopProblem, passingHop, unknownHop } from '../hop.ts'
+import { type EngineHop, type Hop, type HopProblem, passingHop, unknownHop } from '../hop.ts'
 import type { ServiceCall, StepInputs, StepPlan } from '../plan.ts'
 import { planBeyondEndpoint } from '../web/controller-service.ts'
 import { describeUnreadyPod } from './pod-state.ts'
@@ -115,8 +115,9 @@ function checkDeclaredPort(
   pod: KnownPod,
   { port, protocol }: Flow,
   call: ServiceCall | undefined,
-): Hop {
+): EngineHop {
   const name = printRef(pod.ref)
+  const need = `a process on ${protocol} port ${port}`
   const selectorProblem = call && wideSelectorProblem(context, pod, port, call)
   // `probablyLacksPort` is true only if the Pod declares other application ports and its spec does not mention this
   // one. It is false for a Pod that declares no port.
@@ -128,14 +129,15 @@ function checkDeclaredPort(
         [pod.ref],
         `${name} does not declare port ${port}; it is assumed to listen there`,
       )
-    return passingHop('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
+    const premise = { subject: 'port', need, isAssumed: !mentionsPort(pod, port) } as const
+    return { ...passingHop('backend', `${name}, ${protocol} port ${port}`, [pod.ref]), premise }
   }
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
 
   return unknownHop('backend', {
     what: `the connection goes to port ${port} of ${name}, which declares ${declared === '' ? 'no port' : `only ${declared}`}`,
     ...((call && targetPortField(call, protocol)) ?? { object: pod.ref }),
-    reason: invalidField(selectorProblem ? 'spec.selector' : 'targetPort'),
+    reason: withNeeds(invalidField(selectorProblem ? 'spec.selector' : 'targetPort'), need),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
     // A selector that is too wide is the likelier cause, so it overrides the field and the fix.
     ...selectorProblem,

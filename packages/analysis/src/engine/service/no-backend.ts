@@ -3,14 +3,14 @@
 
 import { type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { notInInput } from '../../cluster/doubt.ts'
-import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { unsimulated, withNeeds } from '../../cluster/doubt-reason.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { declaredPorts, whyNoNamedPort } from '../../input/pod-ports.ts'
 import { findSelectorNearMatch, printLabels } from '../../input/selector-miss.ts'
 import { endpointSlicesOf, readyEndpoints } from '../../input/slices-of.ts'
 import { type CandidateFix, withField } from '../edit.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { failingHop, type Hop, unknownHop } from '../hop.ts'
+import { failingHop, type Hop, needing, unknownHop } from '../hop.ts'
 import { describeUnreadyPod } from './pod-state.ts'
 
 /**
@@ -54,14 +54,25 @@ interface UnservedPort {
 }
 
 /** Returns an `unknown` hop for a Service whose endpoints cannot be determined without the objects of this `kind`. */
-function unknownEndpointsHop({ context, object }: UnservedPort, kind: string, message: string): Hop {
-  return unknownHop('backend', {
+function unknownEndpointsHop(unservedPort: UnservedPort, kind: string, message: string): Hop {
+  const { context, object } = unservedPort
+  const hop = unknownHop('backend', {
     what: `the endpoints of ${printRef(object)} are not known`,
     object,
     field: kind === 'Pod' ? 'spec.selector' : '',
     message,
     ...notInInput(context.input, { ...object, kind }),
   })
+  return needing(hop, printEndpointNeed(unservedPort))
+}
+
+/** Without a selector, an EndpointSlice is matched by the names of the Service and its port. */
+function printEndpointNeed({ service, port, object, namespace }: UnservedPort): string {
+  const { selector = {} } = service.spec ?? {}
+  if (Object.keys(selector).length === 0)
+    return `an EndpointSlice of ${printRef(object)} with a port named "${port?.name ?? ''}"`
+  const labels = printLabels(Object.fromEntries(Object.entries(selector).sort()))
+  return `Pods in ${namespace} with ${labels} and ${port?.protocol ?? 'TCP'} port ${port?.targetPort ?? port?.port}`
 }
 
 function areSlicesUnreadable({ context, namespace }: UnservedPort): boolean {
@@ -199,7 +210,7 @@ function explainSelector(unservedPort: UnservedPort, selectsWorkload: boolean): 
       object,
       field: 'spec.selector',
       message: `${message}, but such labels are often set at run time`,
-      reason: unsimulated('label that is set at run time'),
+      reason: withNeeds(unsimulated('label that is set at run time'), printEndpointNeed(unservedPort)),
       fix: 'ask a cluster',
     })
   // The failure is certain if the input has all Pods, or if the near match is clearly the intended workload.

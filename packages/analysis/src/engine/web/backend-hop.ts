@@ -7,7 +7,7 @@ import { printObjectRef } from '../../input/environments.ts'
 import { similarServices } from '../../input/similar-services.ts'
 import { type CandidateFix, withField } from '../edit.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
-import { type EngineHop, failingHop, type Hop } from '../hop.ts'
+import { type EngineHop, failingHop, type Hop, needing } from '../hop.ts'
 import { nextStep, type StepInputs, type StepPlan } from '../plan.ts'
 import type { BackendReference } from './web-request.ts'
 
@@ -27,6 +27,10 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
   return [nextStep('service', { from, service, port: servicePort?.port ?? Number(port), protocol, via: 'endpoints' })]
 }
 
+export function printBackendNeed({ service, port, protocol = 'TCP' }: Omit<BackendReference, 'owner' | 'field'>): string {
+  return `${printRef(service)} with ${protocol} port ${port}`
+}
+
 function missingServiceHop(context: ExplainContext, reference: BackendReference): EngineHop {
   const { owner, field, service: ref } = reference
   const similar = similarServices(context.snapshot.services, ref.name, ref.namespace)
@@ -40,7 +44,7 @@ function missingServiceHop(context: ExplainContext, reference: BackendReference)
     : []
   const hint = closest ? `; there is Service ${keyOf(closest)}` : ''
   const hop = missingObjectHop(context, 'service', ref, { object: owner, field, fix, candidateFixes }, hint)
-  return { ...hop, backend: { service: ref, port: reference.port } }
+  return { ...needing(hop, printBackendNeed(reference)), backend: { service: ref, port: reference.port } }
 }
 
 /** `ports` are the Service's ports that have the protocol of the reference. */

@@ -1,7 +1,8 @@
 // Lint rule `tls-secret-missing`: reports a Secret that an Ingress's `tls` section names but that does not exist, so
 // that clients get the controller's default certificate. Secrets that cert-manager will issue are not reported.
 
-import { type KubeObject, sortedObjects } from '@kubewire/kube-model'
+import { sortedObjects } from '@kubewire/kube-model'
+import { isIssuedSecret } from '../../input/issued-secrets.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const tlsSecretMissing: LintRule = {
@@ -21,15 +22,13 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot, objects = []) => {
-    // `snapshot` does not index cert-manager's Certificates, so they are taken from `objects`, the whole input.
-    const pendingSecrets = new Set(objects.flatMap(certificateSecret))
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
-      const { namespace, annotations = {} } = ingress.metadata ?? {}
-      if (Object.keys(annotations).some((key) => certManagerAnnotation.test(key))) return []
+      const { namespace = 'default' } = ingress.metadata ?? {}
       return (ingress.spec?.tls ?? []).flatMap(({ secretName = '' }, i) => {
         if (secretName === '') return []
         const secret = `${namespace}/${secretName}`
-        if (snapshot.secrets.get(secretName, namespace) !== undefined || pendingSecrets.has(secret)) return []
+        if (snapshot.secrets.get(secretName, namespace) !== undefined) return []
+        if (isIssuedSecret(objects, { namespace, name: secretName }, ingress)) return []
         const message = `there is no Secret ${secret}: the default certificate is served`
         // Unless the input is known to be the whole cluster, the finding is only a note with this text.
         const ifIncomplete = `Secret ${secret} is not in the files; it must be defined elsewhere`
@@ -37,14 +36,4 @@ spec:
       })
     })
   },
-}
-
-// cert-manager issues the Secrets of an Ingress that has one of these annotations.
-const certManagerAnnotation = /^(?:cert-manager\.io|certmanager\.k8s\.io)\/|^kubernetes\.io\/tls-acme$/
-
-// Returns the Secret that a cert-manager Certificate will create, as `namespace/name`.
-function certificateSecret(object: KubeObject): string[] {
-  if (object.kind !== 'Certificate') return []
-  const { secretName } = (object as { readonly spec?: { readonly secretName?: unknown } }).spec ?? {}
-  return typeof secretName === 'string' ? [`${object.metadata?.namespace ?? 'default'}/${secretName}`] : []
 }
