@@ -20,13 +20,14 @@ import {
 import { isChart, readFileText } from '../read-file.ts'
 import { type ManifestTree, resolveReleaseSource } from '../repository/repository.ts'
 import { scanDirectory } from '../repository/scan-directory.ts'
-import { type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
+import { declaredPaths, type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { createFileIndex } from './environment-files.ts'
 import { findArtifactDirectories } from './flux-artifacts.ts'
 import { joinSiblings } from './join-siblings.ts'
-import { loadEnvironment, requireRenderedEnvironment } from './load-environment.ts'
+import { buildExclusionFilter, loadEnvironment, requireRenderedEnvironment } from './load-environment.ts'
 import { buildNamedEnvironments } from './name-environments.ts'
+import { findParentDirectories } from './parent-directories.ts'
 
 /**
  * `.gitignore` patterns for hidden directories, except two that often hold manifests, and for test or vendored files.
@@ -108,8 +109,40 @@ export function proposeEnvironments(
     const input = tryRendering(environmentOf(source), render)
     return input === undefined || input.problems.some(isUnreadableInput) ? [] : input.objects
   }
-  const groups = groupSources(chosen, findSupportingSources(tree, unreadManifests, chosen), objectsOf)
+  const supporting = findSupportingSources(tree, unreadManifests, chosen)
+  const absolutePathOf = (source: EnvironmentSource): string => resolve(directory, pathOfSource(source))
+  const plainPaths = [...chosen.flatMap(({ source, isPlain }) => (isPlain ? source : [])), ...supporting].map(absolutePathOf)
+  const parents = findParentDirectories({
+    directory,
+    root,
+    plainPaths,
+    otherPaths: [
+      ...[...tree.kustomizations, ...tree.charts].map((path) => resolve(path)),
+      ...chosen.flatMap(({ source, isPlain }) => (isPlain ? [] : declaredPaths(environmentOf(source)))).map((path) => resolve(path)),
+      ...manifests.map(({ name }) => resolve(name)).filter(createOutsideTest(plainPaths)),
+    ],
+    isExcluded: buildExclusionFilter(config),
+    render: (path) => tryRendering(environmentOf({ directory: relativePath(path) }), render),
+  })
+  const isOutsideParents = (source: EnvironmentSource): boolean => createOutsideTest(parents)(absolutePathOf(source))
+  const parentCandidates = parents.map((path) => ({
+    source: { directory: relativePath(path) },
+    definingFiles: [],
+    isPlain: chosen.some(({ source }) => isInside(absolutePathOf(source), path)),
+  }))
+  const groups = groupSources(
+    [...chosen.filter(({ source }) => isOutsideParents(source)), ...parentCandidates.filter(({ isPlain }) => isPlain)],
+    [...supporting.filter(isOutsideParents), ...parentCandidates.flatMap(({ source, isPlain }) => (isPlain ? [] : source))],
+    objectsOf,
+  )
   return buildNamedEnvironments(groups)
+}
+
+/** Returns a test for whether an absolute path is neither one of `paths` nor below one. */
+function createOutsideTest(paths: readonly string[]): (path: string) => boolean {
+  const all = new Set(paths)
+  const isOutside = (path: string): boolean => !all.has(path) && (path === dirname(path) || isOutside(dirname(path)))
+  return isOutside
 }
 
 /** Returns the sources of each environment. A supporting source is proposed only with another. */
