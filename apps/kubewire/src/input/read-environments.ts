@@ -4,6 +4,7 @@
 // rendered on both sides, which gives one pair of inputs. Edits that no pair shows are collected separately. A file's
 // `id` is its path from the repository root.
 
+import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type Input, readManifests } from '@kubewire/analysis'
 import {
@@ -25,6 +26,7 @@ import {
   loadEnvironment,
   loadEnvironmentStrictly,
   type ProjectSettings,
+  pathOfSource,
   type RepositoryConfig,
   UnstableFields,
 } from '@kubewire/manifests/internal'
@@ -60,7 +62,7 @@ export async function readEnvironments(
   values: SideFlagValues,
   output: Output,
 ): Promise<DiffSides> {
-  const sides = [indexSide(oldSide), indexSide(newSide)] as const
+  const sides = [indexSide(oldSide), indexSide(withoutRemovedSources(newSide, oldSide))] as const
   const unstableFields = new UnstableFields()
   const { pairs: inputPairs, renderFixLines, renderFixEdits } = await renderPairs(sides, values, unstableFields, output)
   // This must follow `renderPairs`, which records in `sides` the templates and files that it read.
@@ -86,6 +88,20 @@ export async function readEnvironments(
     edits: [...renderFixEdits, ...settingsEdits, ...(unrendered.edits ?? []), ...maskedEdits],
   }
   return { inputPairs, outsideChanges, unstableFields, diffSettings: oldSide.config.settings.diff }
+}
+
+/** Drops the sources that the new side still lists but only the old side has, so that they are compared as removed. */
+function withoutRemovedSources(newSide: ConfiguredSide, oldSide: ConfiguredSide): ConfiguredSide {
+  const { config } = newSide
+  const environments = Object.entries(config.settings.environments).map(([name, environment]) => {
+    const sources = environment.sources.filter((source) => {
+      const [isOld, isNew] = [oldSide, newSide].map((side) => existsSync(join(side.config.directory, pathOfSource(source))))
+      return isNew || !isOld
+    })
+    return [name, { ...environment, sources }]
+  })
+  const settings = { ...config.settings, environments: Object.fromEntries(environments) }
+  return { ...newSide, config: { ...config, settings } }
 }
 
 /** A `ConfiguredSide` prepared for rendering: with the content hashes of its files, and its environments by name. */
