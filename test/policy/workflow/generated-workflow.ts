@@ -39,20 +39,33 @@ export async function generateWorkflow(root: string) {
     ['test', join(after, 'kubewire-tests')],
     ['diff', before, after, '--accepted', 'kubewire-accepted.yaml'],
   ].filter(([command]) => workflow.includes(`run: kubewire ${command} `))
+  const findFailingStep = async (): Promise<string | undefined> => {
+    for (const step of steps) {
+      const { code, text } = await kubewire(...step)
+      // 1 is a finding, and 3 is input that cannot be read.
+      if (![0, 1, 3].includes(code)) throw new Error(text)
+      if (code !== 0) return text
+    }
+    return undefined
+  }
   return {
     commands: steps.map(([command]) => command),
+    /** Replaces a directory's files, and merges that after `init --accept`. Returns the output of a failing step. */
+    async acceptAndMerge(directory: string, files: Record<string, string>): Promise<string | undefined> {
+      rmSync(join(after, directory), { recursive: true })
+      writeFiles(after, files)
+      const { code, text } = await kubewire('init', after, '--accept', before)
+      const failure = code === 0 ? await findFailingStep() : text
+      rmSync(before, { recursive: true })
+      cpSync(after, before, { recursive: true })
+      return failure
+    },
     /** Returns the output of the first step that fails while a file has this text, or is deleted if that is empty. */
     async findFailure(path: string, text: string): Promise<string | undefined> {
       if (text === '') rmSync(join(after, path))
       else writeFileSync(join(after, path), text)
       try {
-        for (const step of steps) {
-          const { code, text: output } = await kubewire(...step)
-          // 1 is a finding, and 3 is input that cannot be read.
-          if (![0, 1, 3].includes(code)) throw new Error(output)
-          if (code !== 0) return output
-        }
-        return undefined
+        return await findFailingStep()
       } finally {
         cpSync(join(before, path), join(after, path))
       }

@@ -2,7 +2,7 @@
 // knows references only by the names of their fields, so it applies to any manifests.
 
 import type { Seeded } from '../../differential/seeded.ts'
-import { type Fields, fieldsAt, namespaceOf, textAt } from '../../releases/fields.ts'
+import { type Fields, fieldsAt, namespaceOf, textAt, valuesAt } from '../../releases/fields.ts'
 
 export interface Mutation {
   readonly title: string
@@ -58,8 +58,17 @@ function pathsToEdit(object: Fields, path: Path): readonly Path[] {
 
 const nameOf = (object: Fields): string => `${object['kind']} ${namespaceOf(object)}/${textAt(object, 'metadata.name')}`
 
-/** Each reference is misspelt, removed, and set to a value that such a field has elsewhere. */
-export function referenceMutations(objects: readonly Fields[], random: Seeded): readonly Mutation[] {
+/**
+ * Each reference is misspelt, removed, and set to a value that such a field has elsewhere.
+ *
+ * @param isAbsent - true for an object of the cluster that is not in the files. It is not edited, and neither is a
+ * label or grant that only such objects use.
+ */
+export function referenceMutations(
+  objects: readonly Fields[],
+  random: Seeded,
+  isAbsent: (object: Fields) => boolean = () => false,
+): readonly Mutation[] {
   const references = objects.flatMap((object, index) =>
     fieldsOf(object).flatMap((field) => {
       const printed = printPath(field.path)
@@ -68,7 +77,14 @@ export function referenceMutations(objects: readonly Fields[], random: Seeded): 
       return category === undefined || isOwnSelector ? [] : { ...field, category, object, index }
     }),
   )
-  const edits = references.flatMap(({ path, value, category, object, index }) => {
+  const isSelectedOnlyByAbsent = ({ path, value, category }: (typeof references)[number]): boolean => {
+    const selectors = references.filter(
+      (one) => one.category === 'selector' && one.path.at(-1) === path.at(-1) && one.value === value,
+    )
+    return category === 'label' && selectors.length > 0 && selectors.every(({ object }) => isAbsent(object))
+  }
+  const editable = references.filter((one) => !isSelectedOnlyByAbsent(one))
+  const edits = editable.flatMap(({ path, value, category, object, index }) => {
     const others = references.filter((one) => one.path.at(-1) === path.at(-1) && one.value !== value)
     const misspelt = typeof value === 'number' ? value + 1 : `${value}x`
     const removed = printPath(path) === 'metadata/name' ? [] : [undefined]
@@ -85,19 +101,26 @@ export function referenceMutations(objects: readonly Fields[], random: Seeded): 
     index,
     object: undefined,
   }))
-  return [...edits, ...deletions]
+  const isGrantForAbsent = (object: Fields): boolean =>
+    valuesAt(object, 'spec.from.kind').some((kind) => isAbsent({ kind }))
+  return [...edits, ...deletions].filter(({ index }) => !isAbsent(objects[index]) && !isGrantForAbsent(objects[index]))
 }
 
-/** A new image of an application, or another replica count above zero. */
+/** A new image of an application, another replica count above zero, an unused label, or a renamed route or policy. */
 export function harmlessMutations(objects: readonly Fields[]): readonly Mutation[] {
-  return objects.flatMap((object, index) =>
-    fieldsOf(object).flatMap(({ path, value }) => {
-      const isImage = /containers\/\d+\/image$/.test(printPath(path)) && !String(value).includes('ingress-nginx')
-      const isReplicaCount = printPath(path) === 'spec/replicas' && value !== 0
-      if (!isImage && !isReplicaCount) return []
-      const newValue = isImage ? `${String(value).replace(/[:@][^/]*$/, '')}:next` : value === 1 ? 3 : 1
-      const title = `${nameOf(object)}: ${path.join('.')} changes from ${value} to ${newValue}`
-      return { title, category: 'harmless', index, object: withValue(object, [path], newValue) }
-    }),
-  )
+  return objects.flatMap((object, index) => {
+    const edit = (path: Path, value: unknown): Mutation => {
+      const title = `${nameOf(object)}: ${path.join('.')} becomes ${value}`
+      return { title, category: 'harmless', index, object: withValue(object, [path], value) }
+    }
+    return fieldsOf(object).flatMap(({ path, value }) => {
+      const printed = printPath(path)
+      if (/containers\/\d+\/image$/.test(printed) && !String(value).includes('ingress-nginx'))
+        return edit(path, `${String(value).replace(/[:@][^/]*$/, '')}:next`)
+      if (printed === 'spec/replicas' && value !== 0) return edit(path, value === 1 ? 3 : 1)
+      if (/metadata\/labels\/(?:app|team)$/.test(printed)) return edit(path.with(-1, 'unused'), 'yes')
+      const isRenamable = /Route$|^NetworkPolicy$/.test(textAt(object, 'kind'))
+      return printed === 'metadata/name' && isRenamable ? edit(path, `${value}-renamed`) : []
+    })
+  })
 }

@@ -35,7 +35,7 @@ function workload(kind: string, key: string, labels: object, container: object) 
   })
 }
 
-function application(random: Seeded, key: string, port: number) {
+export function application(random: Seeded, key: string, port: number) {
   const [, name] = key.split('/')
   const containerPort = port === 80 ? random.pick([8080, 3000]) : port
   const container = { name, image: `example.org/${name}:1`, ports: [{ name: 'main', containerPort }] }
@@ -139,13 +139,14 @@ function policies(random: Seeded, hasController: boolean) {
   const toDns = { to: [{ namespaceSelector: {} }], ports: [{ port: 53, protocol: 'UDP' }, { port: 53 }] }
   const toDb = { to: [{ namespaceSelector: namespace('data'), podSelector: pods('db') }], ports: dbPorts }
   const fromController = { namespaceSelector: hasController ? namespace('edge') : {} }
+  const fromMonitoring = random.some([{ from: [{ namespaceSelector: { matchLabels: { team: 'monitoring' } } }] }], 0.5)
   const optional = [
     policy('data/deny', {}, { policyTypes: ['Ingress'] }),
     policy('shop/api', pods('api'), { policyTypes: ['Egress'], egress: [toDns, toDb] }),
     policy('shop/admin', pods('admin'), { ingress: [{ from: [fromController, { podSelector: pods('web') }] }] }),
   ]
   return [
-    policy('data/db', pods('db'), { ingress: [{ from: fromApi, ports: dbPorts }] }),
+    policy('data/db', pods('db'), { ingress: [...fromMonitoring, { from: fromApi, ports: dbPorts }] }),
     ...random.some(optional, 0.6),
   ]
 }
@@ -189,3 +190,12 @@ export const layouts: Record<string, (one: Fields) => string> = {
   'by component': (one) => `k8s/${scopeOf(one)}/${textAt(one, 'metadata.name')}/all.yaml`,
   'in one directory': (one) => `k8s/${kindOf(one)}.yaml`,
 }
+
+/** The kinds of object that a repository may leave to another. */
+export const absentKinds: readonly (readonly string[])[] = [
+  [],
+  ['Namespace'],
+  ['Gateway', 'GatewayClass'],
+  ['Deployment', 'StatefulSet', 'DaemonSet'],
+  ['Namespace', 'Gateway', 'GatewayClass', 'IngressClass'],
+]
