@@ -57,7 +57,7 @@ export function explainAuth(source: Source, request: Question, options: EngineOp
         unknownHop('route', {
           what: `${multiplyDefined} has several definitions`,
           reason: unsimulated('several definitions'),
-          fix: 'name one environment',
+          fix: 'keep only one in the input',
         }),
       ]
     : path

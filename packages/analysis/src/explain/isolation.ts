@@ -229,6 +229,6 @@ function unreadInputPaths({ input, options, cluster }: ExplainContext): readonly
         ]
       : []),
     ...cluster.doubts.denial().map(doubtfulPath),
-    ...(repeated ? [unknownPath(`${repeated} has several definitions; name one environment`)] : []),
+    ...(repeated ? [unknownPath(`${repeated} has several definitions; keep only one in the input`)] : []),
   ]
 }
