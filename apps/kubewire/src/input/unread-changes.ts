@@ -121,11 +121,14 @@ function valueDigestsOf(
     .map(({ id, text }) => [id, leafDigests(parseYamlOrKeepText(text))])
 }
 
+const workloadKind = /\bkind"?: *["']?(?:Deployment|StatefulSet|DaemonSet)\b/
+
 /**
  * Reports whether an unread file was removed, and its removal cannot let more clients in even if another tool deployed
  * it. The result is false for:
  *
  * - a file with any networking kind other than Service, such as a policy, or a route that guards part of a host;
+ * - a workload, unless a Service is removed too, because its Service may stay;
  * - a values file, unless its enclosing chart was removed too, because a remaining chart falls back to its defaults;
  * - any file, if the old side has no kubewire.yaml (`usesOtherSideConfig`), because what it deployed is then unknown.
  */
@@ -139,6 +142,9 @@ function isHarmlessRemoval(file: UnreadFile, oldSide: SideFiles, newSide: SideFi
   }
   if (oldSide.usesOtherSideConfig || !isRemoved(file.id)) return false
   if (networkingKindsIn(file.text).some((kind) => kind !== 'Service')) return false
+  const removesService = (): boolean =>
+    oldSide.unreadFiles.some(({ id, text }) => isRemoved(id) && networkingKindsIn(text).includes('Service'))
+  if (workloadKind.test(file.text) && !isInRemovedChart(file.id) && !removesService()) return false
   return isInRemovedChart(file.id) || !file.looksLikeHelmValues()
 }
 

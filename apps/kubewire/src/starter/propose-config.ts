@@ -161,7 +161,15 @@ export function tryRendering(
     )
     return { environment, input, lines: [line, ...advice] }
   } catch (error) {
-    if (error instanceof InputError) return { environment, lines: [`needs an edit: ${error.message}`] }
+    if (error instanceof InputError)
+      return { environment, lines: [`needs an edit: ${error.message}`, ...adviceOnFailedKustomization(environment)] }
     throw error
   }
+}
+
+function adviceOnFailedKustomization({ name, sources }: Environment): readonly string[] {
+  if (!sources.some(({ kustomization }) => kustomization !== undefined)) return []
+  return [
+    `until ${name} renders, it gets no tests, and diff can only ask for a review of its changes. If it needs a plugin such as KSOPS, move the plugin to an overlay and list the base, or list its manifests in kubewire.yaml, each as file: PATH`,
+  ]
 }

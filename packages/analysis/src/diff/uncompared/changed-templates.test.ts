@@ -42,3 +42,64 @@ it.each([
     classifyChangedTemplates([{ id, text, hasOutput: false }], [])[matters ? 'mayAffectAccess' : 'harmless'],
   ).toEqual([id])
 })
+
+const kustomization = `namespace: shop
+resources:
+  - service.yaml
+  - route.yaml
+images:
+  - name: web
+    newTag: v1
+labels: [{pairs: {team: shop, app.kubernetes.io/version: v1}}]
+patches:
+  - path: login.yaml
+  - patch: '[{op: replace, path: /spec/replicas, value: 2}]'
+  - patch: '[{op: replace, path: /spec/ports/0/port, value: 80}]'
+`
+const deployment = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec:
+  replicas: 2
+  template:
+    metadata:
+      labels:
+        app: web
+        app.kubernetes.io/version: v1
+    spec:
+      containers:
+        - image: web
+          ports:
+            - {name: http, containerPort: 8080}
+`
+const texts = {
+  'kustomization.yaml': kustomization,
+  'patched/kustomization.yaml': `${kustomization}    target: {kind: Service}\n`,
+  'web.yaml': deployment,
+  'templates/web.yaml': `{{- if .Values.enabled }}\n${deployment}{{- end }}\n`,
+}
+
+it.each([
+  ['kustomization.yaml', '  - route.yaml\n', '', true],
+  ['kustomization.yaml', 'namespace: shop', 'namespace: blog', true],
+  ['kustomization.yaml', 'team: shop', 'team: blog', true],
+  ['kustomization.yaml', '  - path: login.yaml\n', '', true],
+  ['kustomization.yaml', 'value: 80', 'value: 81', true],
+  ['kustomization.yaml', 'service.yaml\n  - route.yaml', 'route.yaml\n  - service.yaml # last', false],
+  ['kustomization.yaml', 'version: v1', 'version: v2', false],
+  ['kustomization.yaml', 'value: 2', 'value: 3', false],
+  ['kustomization.yaml', 'newTag: v1', 'newTag: v2', false],
+  ['patched/kustomization.yaml', 'newTag: v1', 'newTag: v2', false],
+  ...['web.yaml', 'templates/web.yaml'].flatMap((id) => [
+    [id, 'app: web', 'app: other', true],
+    [id, 'name: http', 'name: web', true],
+    [id, '8080', '8081', true],
+    [id, 'version: v1', 'version: v2', false],
+    [id, 'image: web', 'image: web:2', false],
+    [id, 'replicas: 2', 'replicas: 3', false],
+  ]),
+])('in an unread %s, changing %j to %j may matter: %s', (id, from, to, matters) => {
+  const side = (text) => [{ id, text, hasOutput: false }]
+  const result = classifyChangedTemplates(side(texts[id]), side(texts[id].replace(from, to)))
+  expect(result[matters ? 'mayAffectAccess' : 'harmless']).toEqual([id])
+})

@@ -4,10 +4,11 @@
 //
 // A chart may be rendered several times with different values. Its templates are then listed once for each rendering,
 // with the same `id` (the path), and `hasOutput` says whether the template produced anything in that rendering.
-import { groupBy } from '@kubewire/kube-model'
+import { deepEqual, groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
 import type { ChangedValues } from './changed-values.ts'
+import { deployedFieldsOf, isKustomizationFile } from './deployed-fields.ts'
 import { proxyDirectivePattern, proxyNamePattern } from './known-proxies.ts'
 
 const networkingKind =
@@ -60,10 +61,12 @@ export function classifyChangedTemplates(
 
 /**
  * Reports whether a template contains networking objects or a proxy's configuration, and changed in more than comments,
- * blank lines and images.
+ * blank lines and images. So does a change of what a kustomization deploys, or of a workload's Pod labels or ports.
  */
 function mayAffectNetworking(id: string, oldText: string | undefined, newText: string | undefined): boolean {
   if (significantText(id, oldText) === significantText(id, newText)) return false
+  const [oldFields, newFields] = [oldText, newText].map((text) => deployedFieldsOf(id, withoutHelmComments(id, text)))
+  if (!deepEqual(oldFields, newFields)) return true
   const bothTexts = `${oldText}\n---\n${newText}`
   // A YAML file that is named after a proxy and is not a manifest, such as its configuration or chart values.
   const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(bothTexts)
@@ -88,12 +91,17 @@ function createTemplateTextLookup(all: readonly Template[]): (template: Template
 }
 
 /**
- * Removes comments, blank lines and `image:` lines from a template. `#` comments and `image:` lines that contain `{`
+ * Removes comments, blank lines, `image:` lines and a kustomization's `images`. `#` comments and `image:` lines that contain `{`
  * are kept, since they may hold template code.
  */
 function significantText(id: string, text = ''): string {
-  return (id.split('/').includes('templates') ? text.replaceAll(helmComment, '') : text)
+  return withoutHelmComments(id, text)
+    .replace(isKustomizationFile(id) ? /^images:.*(?:\n[ -].*)*/m : '', '')
     .split('\n')
     .filter((line) => !/^\s*(?:#[^{]*|(?:- )?image: [^{]*)?$/.test(line))
     .join('\n')
+}
+
+function withoutHelmComments(id: string, text = ''): string {
+  return id.split('/').includes('templates') ? text.replaceAll(helmComment, '') : text
 }
