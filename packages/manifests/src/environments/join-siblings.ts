@@ -6,7 +6,7 @@ import { deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { pathOfSource } from './config.ts'
 import type { EnvironmentSource } from './config-schema.ts'
-import { isReferredTo, referencesOf } from './references.ts'
+import { isReferredTo, type Reference, referencesOf } from './references.ts'
 
 export interface PlainSource {
   readonly source: EnvironmentSource
@@ -23,50 +23,70 @@ export function joinSiblings(sources: readonly PlainSource[], depth = 0): readon
   const groups = [...groupBy(sources, segmentOf)].flatMap(([segment, below]) =>
     segment === undefined ? below.map((source) => [source]) : joinSiblings(below, depth + 1),
   )
-  const joined = groups.map((group) => [...new Set(deployedWith(group, groups).flat())])
+  const graph = buildGraph(groups)
+  const joinedByGroup = new Map<Group, Group>()
+  for (const start of groups) {
+    if (joinedByGroup.has(start)) continue
+    const members = deployedWith(start, graph)
+    const sourcesOfAll = [...new Set([...members].flat())]
+    // Without a conflict, every member gives the same result.
+    for (const member of graph.conflicts.get(start)?.size ? [start] : members)
+      if (!joinedByGroup.has(member)) joinedByGroup.set(member, sourcesOfAll)
+  }
+  const joined = [...new Set(groups.map((group) => joinedByGroup.get(group) ?? group))]
+  const sets = joined.map((group) => new Set(group))
   // Of equal groups, the first stays.
   const isRedundant = (group: Group, index: number): boolean =>
-    joined.some((other, at) => (other.length > group.length || at < index) && group.every((one) => other.includes(one)))
+    sets.some((other, at) => (other.size > group.length || at < index) && group.every((one) => other.has(one)))
   return joined.filter((group, index) => !isRedundant(group, index))
 }
 
-/** Returns `start` and the groups that are connected to it, except those among which a choice would be needed. */
-function deployedWith(start: Group, groups: readonly Group[]): readonly Group[] {
-  const compatible = connectedTo(
-    start,
-    groups.filter((other) => !conflicts(start)(other)),
-  )
-  return connectedTo(
-    start,
-    compatible.filter((group) => !compatible.some(conflicts(group))),
-  )
+interface Graph {
+  /** The groups that a group refers to, or that refer to it. */
+  readonly neighbours: ReadonlyMap<Group, ReadonlySet<Group>>
+  /** The groups that define one of a group's objects differently. */
+  readonly conflicts: ReadonlyMap<Group, ReadonlySet<Group>>
 }
 
-function connectedTo(start: Group, groups: readonly Group[]): readonly Group[] {
-  const found = new Set([start])
-  for (const group of found)
-    for (const other of groups)
-      if (!found.has(other) && (refersTo(group)(other) || refersTo(other)(group))) found.add(other)
-  return [...found]
+function buildGraph(groups: readonly Group[]): Graph {
+  const definitions = groups.flatMap((group) => [...objectsOf(group)].map(([key, object]) => ({ group, key, object })))
+  const byKey = groupBy(definitions, ({ key }) => key)
+  const byName = groupBy(definitions, ({ object }) => object.metadata?.name ?? '')
+  const byNamespace = groupBy(definitions, ({ object }) => object.metadata?.namespace || 'default')
+  const byKind = groupBy(definitions, ({ object }) => object.kind)
+  const candidatesFor = ({ name, namespace, kind }: Reference): Readonly<typeof definitions> | undefined => {
+    if (name !== undefined) return byName.get(name)
+    if (namespace !== undefined) return byNamespace.get(namespace)
+    return kind === undefined ? definitions : byKind.get(kind)
+  }
+  const neighbours = new Map(groups.map((group) => [group, new Set<Group>()]))
+  const conflicts = new Map(groups.map((group) => [group, new Set<Group>()]))
+  for (const { group, key, object } of definitions) {
+    for (const other of byKey.get(key) ?? []) if (!deepEqual(other.object, object)) conflicts.get(group)?.add(other.group)
+    for (const reference of referencesOf(object))
+      for (const other of candidatesFor(reference) ?? []) {
+        // A reference does not count if the group itself defines that object.
+        if (objectsOf(group).has(other.key) || !isReferredTo(other.object, reference)) continue
+        neighbours.get(group)?.add(other.group)
+        neighbours.get(other.group)?.add(group)
+      }
+  }
+  return { neighbours, conflicts }
+}
+
+/** Returns `start` and the groups that are connected to it, except those among which a choice would be needed. */
+function deployedWith(start: Group, { neighbours, conflicts }: Graph): ReadonlySet<Group> {
+  const connectedThrough = (isIncluded: (group: Group) => boolean): ReadonlySet<Group> => {
+    const found = new Set([start])
+    for (const group of found) for (const other of neighbours.get(group) ?? []) if (isIncluded(other)) found.add(other)
+    return found
+  }
+  const compatible = connectedThrough((group) => !conflicts.get(start)?.has(group))
+  return connectedThrough(
+    (group) => compatible.has(group) && ![...(conflicts.get(group) ?? [])].some((other) => compatible.has(other)),
+  )
 }
 
 const objectsOf = memoizeByIdentity(
   (group: Group) => new Map(group.flatMap(({ objects }) => objects).map((object) => [printObjectRef(object), object])),
 )
-
-const conflicts = memoizeByIdentity((group: Group) =>
-  memoizeByIdentity((other: Group) =>
-    [...objectsOf(group)].some(([key, object]) => !deepEqual(objectsOf(other).get(key) ?? object, object)),
-  ),
-)
-
-/** A reference does not count if the group itself defines that object. */
-const refersTo = memoizeByIdentity((group: Group) => {
-  const references = [...objectsOf(group).values()].flatMap(referencesOf)
-  const distinct = [...new Map(references.map((reference) => [JSON.stringify(reference), reference])).values()]
-  return memoizeByIdentity((other: Group) =>
-    [...objectsOf(other)].some(
-      ([key, object]) => !objectsOf(group).has(key) && distinct.some((reference) => isReferredTo(object, reference)),
-    ),
-  )
-})

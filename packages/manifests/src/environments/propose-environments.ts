@@ -124,7 +124,8 @@ export function proposeEnvironments(
     isExcluded: buildExclusionFilter(config),
     render: (path) => tryRendering(environmentOf({ directory: relativePath(path) }), render),
   })
-  const isOutsideParents = (source: EnvironmentSource): boolean => createOutsideTest(parents)(absolutePathOf(source))
+  const isOutside = createOutsideTest(parents)
+  const isOutsideParents = (source: EnvironmentSource): boolean => isOutside(absolutePathOf(source))
   const parentCandidates = parents.map((path) => ({
     source: { directory: relativePath(path) },
     definingFiles: [],
@@ -302,8 +303,8 @@ function findTopLevelCandidates(
       (file) => kindsIn(file).some((kind) => networkingOrWorkloadKind.test(kind)) || fluxOrArgoPattern.test(file.text),
     )
   const byDirectory = groupBy(standaloneManifests, ({ name }) => dirname(name))
-  const arePlainBelow = (path: string): boolean =>
-    !manifests.some(({ name, text }) => isInside(name, path) && fluxOrArgoPattern.test(text))
+  const releaseFiles = manifests.filter(({ text }) => fluxOrArgoPattern.test(text))
+  const arePlainBelow = (path: string): boolean => !releaseFiles.some(({ name }) => isInside(name, path))
   const manifestCandidates = [...byDirectory].flatMap(([path, files]): readonly SourceCandidate[] =>
     // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
     // below it.
