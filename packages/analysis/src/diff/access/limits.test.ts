@@ -102,13 +102,14 @@ it('reports the same clients for alike workloads as for each pair', () =>
                 index.servicePortsByKey.get(`Service ${callee} TCP 80`),
               ),
             )
-          return before === after || client === callee ? [] : `Service ${callee} ${client} ${before.text} ${after.text}`
+          const isSame = before.text === after.text && `${before.uncertainties}` === `${after.uncertainties}`
+          return isSame || client === callee ? [] : `Service ${callee} ${client} ${before.text} ${after.text}`
         }),
       )
       const found = servicePolicyEntries(inputs).entries.flatMap(({ change: { subject, question, before, after } }) =>
         keys
           .filter((client) => subject.startsWith('Service') && question.includes(client))
-          .map((client) => `${subject} ${client} ${before} ${after}`),
+          .map((client) => `${subject} ${client} ${before.split(';')[0]} ${after.split(';')[0]}`),
       )
       expect(found.sort()).toEqual(expected.sort())
     }),
