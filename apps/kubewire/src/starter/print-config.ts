@@ -73,11 +73,13 @@ export function printStarterConfig(
   environments: readonly Environment[],
   brokenEnvironments: readonly Environment[],
 ): string {
+  const exclude = environments[0]?.config.settings.exclude ?? []
   return [
     '# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\n',
     'environments:\n',
     printEnvironments(environments, '  '),
     printEnvironments(brokenEnvironments, '  # '),
+    exclude.length > 0 ? `\n${stringify({ exclude })}` : '',
     diffAndLintDefaults,
   ].join('')
 }

@@ -14,6 +14,7 @@ import {
   pathOfSource,
   proposeEnvironments,
   type RepositoryConfig,
+  readConfigAt,
   repositoryRoot,
   requireRenderedEnvironment,
 } from '@kubewire/manifests/internal'
@@ -47,21 +48,32 @@ export function createCachedRenderer(output: Output): RenderEnvironment {
 
 /**
  * Proposes a configuration for the directory. An environment whose Ingresses use snippet annotations also gets the
- * controller settings that allow them.
+ * controller settings that allow them. The proposal keeps the `exclude` of an existing kubewire.yaml.
  */
 export function proposeConfig(directory: string, render: RenderEnvironment): RepositoryConfig {
+  const exclude = readDeclaredExclusions(directory)
   const configOf = (environments: ProjectSettings['environments']): RepositoryConfig => ({
     directory,
     root: repositoryRoot(directory),
-    settings: { environments, lint: { failOn: 'error' } },
+    settings: { environments, exclude, lint: { failOn: 'error' } },
   })
-  const proposed = environmentsOf(configOf(proposeEnvironments(directory, render)))
+  const proposed = environmentsOf(configOf(proposeEnvironments(directory, render, exclude)))
   const entries = joinArtifactEnvironments(proposed, render).map((environment) => {
     const { name, sources } = environment
     const needsSettings = lacksSnippetSettings(tryRendering(environment, render))
     return [name, { sources, ...(needsSettings && { controller: { config: allowSnippetsConfigMapData } }) }] as const
   })
   return configOf(Object.fromEntries(entries))
+}
+
+/** An invalid kubewire.yaml declares none, so that a new one can still be proposed. */
+function readDeclaredExclusions(directory: string): readonly string[] {
+  try {
+    return readConfigAt(directory)?.settings.exclude ?? []
+  } catch (error) {
+    if (error instanceof InputError) return []
+    throw error
+  }
 }
 
 /** Moves what an ArtifactGenerator deploys into its cluster's environment. A part that does not render stays apart. */

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -31,4 +31,16 @@ it.each([
   ['a ServiceAccount', 'web.yaml', withKind('ServiceAccount')],
 ])('proposes nothing for %s', (_, name, text) => {
   expect(proposeFor(name, text)).toEqual([])
+})
+
+it('does not open an excluded file', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'propose-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  mkdirSync(join(directory, 'k8s'))
+  writeFileSync(join(directory, 'k8s/web.yaml'), withKind('Service'))
+  // A sparse file above the limit of a manifest's size.
+  writeFileSync(join(directory, 'data.json'), '')
+  truncateSync(join(directory, 'data.json'), 2 ** 30)
+  expect(() => proposeEnvironments(directory)).toThrow('data.json')
+  expect(proposeEnvironments(directory, undefined, ['/data.json'])).toEqual({ k8s: { sources: [{ directory: 'k8s' }] } })
 })

@@ -61,16 +61,19 @@ function kindsIn({ text, name }: ManifestFile): readonly string[] {
 /**
  * Proposes one environment for each Flux cluster, kustomize overlay and group of plain manifests, and for each chart with
  * its defaults or with one of its values files.
+ *
+ * @param excluded - the `exclude` patterns of an existing kubewire.yaml
  */
 export function proposeEnvironments(
   directory: string,
   render: (environment: Environment) => Input = loadEnvironment,
+  excluded: readonly string[] = [],
 ): ProjectSettings['environments'] {
   const root = repositoryRoot(directory)
-  const exclude = [...ignoredDirectories, ...(isChart(directory) ? chartContents : [])]
+  const exclude = [...ignoredDirectories, ...(isChart(directory) ? chartContents : []), ...excluded]
   const tree = scanDirectory(directory, { recursive: true, exclude }, { skipped: [], hasSkippedSubdirectories: false })
   const relativePath = (path: string): string => relative(directory, path) || '.'
-  const config: RepositoryConfig = { directory, root, settings: { environments: {} } }
+  const config: RepositoryConfig = { directory, root, settings: { environments: {}, exclude: excluded } }
   const index = createFileIndex(config)
   const environmentOf = (source: EnvironmentSource): Environment => ({ name: '', config, sources: [source] })
   const selection = new SourceSelection((source) => pathsReadBy(environmentOf(source), render))
