@@ -31,6 +31,7 @@ import {
   UnstableFields,
 } from '@kubewire/manifests/internal'
 import { type Output, writeStderrLines } from '../output/output.ts'
+import { adviceOnUnreadAdditions } from '../starter/parent-advice.ts'
 import {
   allFieldsAsEdits,
   buildInputPair,
@@ -67,6 +68,12 @@ export async function readEnvironments(
   const { pairs: inputPairs, renderFixLines, renderFixEdits } = await renderPairs(sides, values, unstableFields, output)
   // This must follow `renderPairs`, which records in `sides` the templates and files that it read.
   const unrendered = findUnrenderedChanges(sides, values)
+  if (values.rewritesAcceptedFile) {
+    const isNew = (id: string): boolean => sides[0].fileIndex.fileHashOf(id) === undefined
+    const added = (unrendered.edits ?? []).filter(({ name, path }) => path === '' && isNew(name)).map(({ name }) => name)
+    const templates = new Set(sides[1].templates.map(({ id }) => id))
+    writeStderrLines(output, adviceOnUnreadAdditions(newSide.config, added.filter((id) => !templates.has(id))))
+  }
   // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
   // environment.
   const masked =

@@ -28,6 +28,7 @@ import {
   findArtifactEnvironments,
   needsSnippetsAllowed,
 } from './advice.ts'
+import { adviceOnParents } from './parent-advice.ts'
 import type { RenderedEnvironment } from './plan-tests.ts'
 
 /** Renders the sources of an environment into Kubernetes objects. */
@@ -111,16 +112,18 @@ export function describeConfigGaps(
   const nameOf = (source: Environment['sources'][number]): string =>
     [pathOfSource(source), ...(source.values ?? [])].join(' with ')
   const sources = new Set(declaredEnvironments.flatMap(({ environment }) => environment.sources.map(nameOf)))
+  const declared = declaredEnvironments.map(({ environment }) => environment)
+  const directories = declared.flatMap((environment) => environment.sources.flatMap(({ directory }) => directory ?? []))
+  // A declared directory reads what is below it, and `adviceOnParents` names the directory above it.
+  const overlapsDeclared = ({ directory }: Environment['sources'][number]): boolean =>
+    directory !== undefined && directories.some((other) => isInside(directory, other) || isInside(other, directory))
   const undeclared = environmentsOf(proposal)
     .filter((environment) => tryRendering(environment, render).input !== undefined)
-    .flatMap((environment) => environment.sources.map(nameOf))
+    .flatMap((environment) => environment.sources.filter((source) => !overlapsDeclared(source)).map(nameOf))
     .filter((name) => !sources.has(name))
   return [
     ...titledListLines('sources that are in no environment', undeclared),
-    ...describeEnvironmentsToJoin(
-      declaredEnvironments.map(({ environment }) => environment),
-      proposal,
-    ),
+    ...describeEnvironmentsToJoin(declared, proposal),
     ...declaredEnvironments
       .filter(lacksSnippetSettings)
       .map(
@@ -130,7 +133,7 @@ export function describeConfigGaps(
   ]
 }
 
-/** Names the declared environments whose sources the proposal has in one environment. */
+/** Names the declared environments whose sources the proposal has in one environment, or in one directory. */
 export function describeEnvironmentsToJoin(
   declared: readonly Environment[],
   proposal: RepositoryConfig,
@@ -150,7 +153,8 @@ export function describeEnvironmentsToJoin(
       return []
     return `join the environments ${readers.map(({ name }) => name).join(', ')}, since they refer to each other's objects`
   })
-  return [...new Set(lines)]
+  const proposed = environmentsOf(proposal).flatMap(({ sources }) => sources)
+  return [...new Set(lines), ...adviceOnParents(declared, proposed)]
 }
 
 /**

@@ -10,7 +10,7 @@ function propose(objectsByPath) {
   const root = mkdtempSync(join(tmpdir(), 'join-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   for (const [path, objects] of Object.entries(objectsByPath)) {
-    const file = join(root, path.endsWith('.yaml') ? path : `${path}/all.yaml`)
+    const file = join(root, /\.\w+$/.test(path) ? path : `${path}/all.yaml`)
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, objects.map((one) => `---\n${typeof one === 'string' ? one : JSON.stringify(one)}\n`).join(''))
   }
@@ -70,7 +70,7 @@ it.each([
     service('api', 'blog'),
   ],
 ])('joins directories that are related by %s', (_, first, second) => {
-  expect(propose({ 'k8s/a': [first], 'k8s/b': [second] })).toEqual({ k8s: 'k8s/a k8s/b' })
+  expect(propose({ a: [first], b: [second] })).toEqual({ default: 'a b' })
 })
 
 it.each([
@@ -84,7 +84,7 @@ it.each([
   ],
   ['equal copies', app('web'), app('web')],
 ])('keeps apart %s', (_, first, second) => {
-  expect(propose({ 'k8s/a': first, 'k8s/b': second })).toEqual({ a: 'k8s/a', b: 'k8s/b' })
+  expect(propose({ a: first, b: second })).toEqual({ a: 'a', b: 'b' })
 })
 
 it('gives the remaining siblings to each directory that defines an object differently', () => {
@@ -102,10 +102,38 @@ it('joins siblings before their cousins', () => {
     'prod/a': services,
     'prod/b': [workload('web', { image: 'web:2' })],
   }
-  expect(propose(files)).toEqual({ dev: 'dev/a dev/b', prod: 'prod/a prod/b' })
+  expect(propose(files)).toEqual({ dev: 'dev', prod: 'prod' })
 })
 
 it('adds a file of Namespaces above the directories, and nothing that is unrelated', () => {
-  const files = { 'k8s/shop.yaml': [namespace('shop')], 'k8s/web': app('web'), 'k8s/other': [namespace('blog')] }
-  expect(propose(files)).toEqual({ k8s: 'k8s/shop.yaml k8s/web' })
+  const files = { 'shop.yaml': [namespace('shop')], web: app('web'), other: [namespace('blog')] }
+  expect(propose(files)).toEqual({ default: 'shop.yaml web' })
+})
+
+it.each([
+  ['unrelated applications', { 'k8s/web': app('web'), 'k8s/api': app('api') }, 'k8s'],
+  ['nested directories', { 'k8s/a/web': app('web'), 'k8s/a/api': app('api'), 'k8s/b/db': app('db') }, 'k8s'],
+  ['a single subdirectory', { 'deploy/k8s/web': app('web'), 'deploy/k8s/api': app('api') }, 'deploy/k8s'],
+  ['Namespaces', { 'k8s/web': app('web'), 'k8s/blog': [namespace('blog')], 'k8s/shop.yaml': [namespace('shop')] }, 'k8s'],
+  ['documentation', { 'k8s/web': app('web'), 'k8s/local-path': app('api'), 'k8s/docs/README.md': ['text'] }, 'k8s'],
+])('lists the parent of %s', (_, files, parent) => {
+  expect(propose(files)).toEqual({ k8s: parent })
+})
+
+it.each([
+  ['environments', { 'k8s/dev': app('web'), 'k8s/prod': app('api') }],
+  ['environments further down', { 'k8s/web/staging': app('web'), 'k8s/api': app('api') }],
+  ['names that end in an environment', { 'k8s/web-dev': app('web'), 'k8s/web-prod': app('api') }],
+  ['clusters', { 'clusters/east': app('web'), 'clusters/west': app('api') }],
+  ['equal copies', { 'k8s/a': app('web'), 'k8s/b': app('web') }],
+  ['an unreadable file', { 'k8s/a': app('web'), 'k8s/b': [service('api'), 'apiVersion: v1\nkind: Service\nspec: ['] }],
+  ['source code', { 'src/a/k8s': app('web'), 'src/b/k8s': app('api'), 'src/b/main.go': ['package main'] }],
+  ['test data', { 'k8s/a': app('web'), 'k8s/b': app('api'), 'k8s/testdata': app('db') }],
+])('does not list the parent of %s', (_, files) => {
+  expect(Object.values(propose(files)).sort()).toEqual(Object.keys(files).slice(0, 2).sort())
+})
+
+it('does not list the parent of a kustomization', () => {
+  const files = { 'k8s/a': app('web'), 'k8s/b': app('api'), 'k8s/c/kustomization.yaml': ['resources: []'] }
+  expect(propose(files)).toEqual({ a: 'k8s/a', b: 'k8s/b', c: 'k8s/c' })
 })
