@@ -70,9 +70,17 @@ export async function readEnvironments(
   const unrendered = findUnrenderedChanges(sides, values)
   if (values.rewritesAcceptedFile) {
     const isNew = (id: string): boolean => sides[0].fileIndex.fileHashOf(id) === undefined
-    const added = (unrendered.edits ?? []).filter(({ name, path }) => path === '' && isNew(name)).map(({ name }) => name)
+    const added = (unrendered.edits ?? [])
+      .filter(({ name, path }) => path === '' && isNew(name))
+      .map(({ name }) => name)
     const templates = new Set(sides[1].templates.map(({ id }) => id))
-    writeStderrLines(output, adviceOnUnreadAdditions(newSide.config, added.filter((id) => !templates.has(id))))
+    writeStderrLines(
+      output,
+      adviceOnUnreadAdditions(
+        newSide.config,
+        added.filter((id) => !templates.has(id)),
+      ),
+    )
   }
   // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
   // environment.
@@ -102,7 +110,9 @@ function withoutRemovedSources(newSide: ConfiguredSide, oldSide: ConfiguredSide)
   const { config } = newSide
   const environments = Object.entries(config.settings.environments).map(([name, environment]) => {
     const sources = environment.sources.filter((source) => {
-      const [isOld, isNew] = [oldSide, newSide].map((side) => existsSync(join(side.config.directory, pathOfSource(source))))
+      const [isOld, isNew] = [oldSide, newSide].map((side) =>
+        existsSync(join(side.config.directory, pathOfSource(source))),
+      )
       return isNew || !isOld
     })
     return [name, { ...environment, sources }]

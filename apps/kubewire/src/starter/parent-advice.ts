@@ -15,12 +15,17 @@ type Source = Environment['sources'][number]
 
 /** Names each proposed directory that would replace declared sources below it. Paths count from the same directory. */
 export function adviceOnParents(declared: readonly Environment[], proposed: readonly Source[]): readonly string[] {
-  const plainPaths = declared.flatMap(({ sources }) => sources.flatMap(({ directory, file }) => directory ?? file ?? []))
+  const plainPaths = declared.flatMap(({ sources }) =>
+    sources.flatMap(({ directory, file }) => directory ?? file ?? []),
+  )
   const parents = new Set(proposed.flatMap(({ directory }) => directory ?? []))
   return [...parents].flatMap((parent) => {
     if (plainPaths.some((path) => isInside(parent, path))) return []
     const below = new Set(plainPaths.filter((path) => isInside(path, parent)))
-    return titledListLines(`so that new applications are read, list directory: ${parent} in one environment, in place of these sources`, [...below])
+    return titledListLines(
+      `so that new applications are read, list directory: ${parent} in one environment, in place of these sources`,
+      [...below],
+    )
   })
 }
 
@@ -29,7 +34,9 @@ export function adviceOnUnreadAdditions(config: RepositoryConfig, ids: readonly 
   if (ids.length === 0) return []
   const proposed = Object.values(proposeEnvironments(config.directory, undefined, config.settings.exclude))
     .flatMap(({ sources }) => sources)
-    .filter((source) => ids.some((id) => isInside(join(config.root, id), resolve(config.directory, pathOfSource(source)))))
+    .filter((source) =>
+      ids.some((id) => isInside(join(config.root, id), resolve(config.directory, pathOfSource(source)))),
+    )
   const title = 'accepting does not add these directories to kubewire.yaml, so they get no tests'
   const advice = adviceOnParents(environmentsOf(config), proposed)
   const paths = [...new Set(proposed.map(pathOfSource))]

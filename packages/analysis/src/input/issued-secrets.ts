@@ -19,8 +19,13 @@ const certificateSecretsOf = memoizeByIdentity(
 )
 
 /** Reports whether cert-manager issues a Secret, for a Certificate or for `user`, the object that refers to it. */
-export function isIssuedSecret(objects: readonly KubeObject[], { namespace, name }: SecretName, user: KubeObject): boolean {
+export function isIssuedSecret(
+  objects: readonly KubeObject[],
+  { namespace, name }: SecretName,
+  user: KubeObject,
+): boolean {
   const { annotations = {}, namespace: userNamespace } = user.metadata ?? {}
-  if (namespace === userNamespace && Object.keys(annotations).some((key) => certManagerAnnotation.test(key))) return true
+  if (namespace === userNamespace && Object.keys(annotations).some((key) => certManagerAnnotation.test(key)))
+    return true
   return certificateSecretsOf(objects).has(`${namespace}/${name}`)
 }

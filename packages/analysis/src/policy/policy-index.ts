@@ -138,8 +138,7 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
     }
     // No rule allows the connection for certain, so look for an undecided one.
     const undecidedIndex = results.findIndex((one) => one !== false)
-    if (undecidedIndex >= 0)
-      return { verdict: anyMatch(results), undecidedPolicy: rules[undecidedIndex]?.policy }
+    if (undecidedIndex >= 0) return { verdict: anyMatch(results), undecidedPolicy: rules[undecidedIndex]?.policy }
     // Whether NetworkPolicy applies to a hostNetwork Pod depends on the network plugin.
     if (pod.spec.hostNetwork) return { verdict: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
     // The Pod is isolated and no rule matches, which leaves only connections from its own node.

@@ -114,7 +114,11 @@ it.each([
   ['unrelated applications', { 'k8s/web': app('web'), 'k8s/api': app('api') }, 'k8s'],
   ['nested directories', { 'k8s/a/web': app('web'), 'k8s/a/api': app('api'), 'k8s/b/db': app('db') }, 'k8s'],
   ['a single subdirectory', { 'deploy/k8s/web': app('web'), 'deploy/k8s/api': app('api') }, 'deploy/k8s'],
-  ['Namespaces', { 'k8s/web': app('web'), 'k8s/blog': [namespace('blog')], 'k8s/shop.yaml': [namespace('shop')] }, 'k8s'],
+  [
+    'Namespaces',
+    { 'k8s/web': app('web'), 'k8s/blog': [namespace('blog')], 'k8s/shop.yaml': [namespace('shop')] },
+    'k8s',
+  ],
   ['documentation', { 'k8s/web': app('web'), 'k8s/local-path': app('api'), 'k8s/docs/README.md': ['text'] }, 'k8s'],
 ])('lists the parent of %s', (_, files, parent) => {
   expect(propose(files)).toEqual({ k8s: parent })

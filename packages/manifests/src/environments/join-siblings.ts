@@ -62,7 +62,8 @@ function buildGraph(groups: readonly Group[]): Graph {
   const neighbours = new Map(groups.map((group) => [group, new Set<Group>()]))
   const conflicts = new Map(groups.map((group) => [group, new Set<Group>()]))
   for (const { group, key, object } of definitions) {
-    for (const other of byKey.get(key) ?? []) if (!deepEqual(other.object, object)) conflicts.get(group)?.add(other.group)
+    for (const other of byKey.get(key) ?? [])
+      if (!deepEqual(other.object, object)) conflicts.get(group)?.add(other.group)
     for (const reference of referencesOf(object))
       for (const other of candidatesFor(reference) ?? []) {
         // A reference does not count if the group itself defines that object.

@@ -42,5 +42,7 @@ it('does not open an excluded file', () => {
   writeFileSync(join(directory, 'data.json'), '')
   truncateSync(join(directory, 'data.json'), 2 ** 30)
   expect(() => proposeEnvironments(directory)).toThrow('data.json')
-  expect(proposeEnvironments(directory, undefined, ['/data.json'])).toEqual({ k8s: { sources: [{ directory: 'k8s' }] } })
+  expect(proposeEnvironments(directory, undefined, ['/data.json'])).toEqual({
+    k8s: { sources: [{ directory: 'k8s' }] },
+  })
 })

@@ -114,14 +114,18 @@ export function proposeEnvironments(
   }
   const supporting = findSupportingSources(tree, unreadManifests, chosen)
   const absolutePathOf = (source: EnvironmentSource): string => resolve(directory, pathOfSource(source))
-  const plainPaths = [...chosen.flatMap(({ source, isPlain }) => (isPlain ? source : [])), ...supporting].map(absolutePathOf)
+  const plainPaths = [...chosen.flatMap(({ source, isPlain }) => (isPlain ? source : [])), ...supporting].map(
+    absolutePathOf,
+  )
   const parents = findParentDirectories({
     directory,
     root,
     plainPaths,
     otherPaths: [
       ...[...tree.kustomizations, ...tree.charts].map((path) => resolve(path)),
-      ...chosen.flatMap(({ source, isPlain }) => (isPlain ? [] : declaredPaths(environmentOf(source)))).map((path) => resolve(path)),
+      ...chosen
+        .flatMap(({ source, isPlain }) => (isPlain ? [] : declaredPaths(environmentOf(source))))
+        .map((path) => resolve(path)),
       ...manifests.map(({ name }) => resolve(name)).filter(createOutsideTest(plainPaths)),
     ],
     isExcluded: buildExclusionFilter(config),
@@ -136,7 +140,10 @@ export function proposeEnvironments(
   }))
   const groups = groupSources(
     [...chosen.filter(({ source }) => isOutsideParents(source)), ...parentCandidates.filter(({ isPlain }) => isPlain)],
-    [...supporting.filter(isOutsideParents), ...parentCandidates.flatMap(({ source, isPlain }) => (isPlain ? [] : source))],
+    [
+      ...supporting.filter(isOutsideParents),
+      ...parentCandidates.flatMap(({ source, isPlain }) => (isPlain ? [] : source)),
+    ],
     objectsOf,
   )
   return buildNamedEnvironments(groups)

@@ -68,7 +68,8 @@ export function servicePolicyEntries(
   const findings = pairs.flatMap((pair) => compareClientsToCallees(sides, pair))
   const groups = groupBy(
     findings,
-    ({ section, calleeKey, oldAnswer, newAnswer }) => `${section} ${calleeKey} ${oldAnswer.outcome} ${newAnswer.outcome}`,
+    ({ section, calleeKey, oldAnswer, newAnswer }) =>
+      `${section} ${calleeKey} ${oldAnswer.outcome} ${newAnswer.outcome}`,
   )
   // A client that is not a workload comes last.
   const positions = new Map([...sides[1].podsByWorkload.keys()].map((name, index) => [name, index]))
@@ -136,7 +137,9 @@ function buildServiceEntry(
   }
   // Two answers that read alike differ in their doubts.
   const print = ({ text, uncertainties = [] }: AccessAnswer): string =>
-    oldAnswer.text === newAnswer.text && uncertainties.length > 0 ? `${text}; needs ${uncertainties.join(', and ')}` : text
+    oldAnswer.text === newAnswer.text && uncertainties.length > 0
+      ? `${text}; needs ${uncertainties.join(', and ')}`
+      : text
   const change = {
     subject: callee.destinationName,
     question: `${callee.protocolAndPort} from ${printClients(clients)}`,

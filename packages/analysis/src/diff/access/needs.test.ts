@@ -75,7 +75,12 @@ function failingSections(unchanged, before, after) {
 it.each([
   ['another listener of an absent Gateway', app, route(), route({ parents: [parent({ sectionName: 'htps' })] })],
   ['another port of an absent Gateway', app, ...[443, 8443].map((port) => route({ parents: [parent({ port })] }))],
-  ['another listener beside a redirect', [...app, redirect('a')], route(), route({ parents: [parent({ sectionName: 'htps' })] })],
+  [
+    'another listener beside a redirect',
+    [...app, redirect('a')],
+    route(),
+    route({ parents: [parent({ sectionName: 'htps' })] }),
+  ],
   ['every listener of an absent Gateway', app, route(), route({ parents: [parent({})] })],
   ["another port of a route's absent Service", [gateway()], route(), route({ port: 81 })],
   ["a port name of an Ingress's absent Service", [], ingress({ number: 80 }), ingress({ name: 'http' })],
@@ -84,7 +89,11 @@ it.each([
   ['a port name of absent Pods', [], service(), service('http')],
   ['another port of Pods that declare none', [web()], service(), service(8081)],
   ['another port that the Pods do not declare', [declared(80)], service(), service(8081)],
-  ['a variable that leaves the target port', [service()], ...['8080', '8081'].map((value) => web({ env: [{ name: 'PORT', value }] }))],
+  [
+    'a variable that leaves the target port',
+    [service()],
+    ...['8080', '8081'].map((value) => web({ env: [{ name: 'PORT', value }] })),
+  ],
   ['another absent Secret of a listener', [...app, route()], gateway(), gateway({ secret: 'b' })],
   ['a Certificate that writes another Secret', [...app, route(), gateway()], certificate('a'), certificate('b')],
   ['another label of an absent Namespace in a listener', [...app, route()], selecting('a'), selecting('b')],
@@ -94,7 +103,12 @@ it.each([
     ['an egress ipBlock', [admitting(byName, byTeam('monitoring')), egressTo(block)]],
     ['another label of its Namespace', [admitting(byTeam('monitoring'), { ...byTeam('blog'), ...clients })]],
     ['a Cilium policy', [admitting(byName), cilium]],
-  ].map(([title, policies]) => [`a client that loses its label beside ${title}`, [...app, ...policies], admitted, unlabelled]),
+  ].map(([title, policies]) => [
+    `a client that loses its label beside ${title}`,
+    [...app, ...policies],
+    admitted,
+    unlabelled,
+  ]),
 ])('asks for a review of %s', (_, unchanged, before, after) => {
   expect(failingSections(unchanged, before, after)).toContain('notCompared')
 })
@@ -116,14 +130,26 @@ it('says what the connection now needs', () => {
 
 it.each([
   ['a port that moves at both ends', [], app, [declared(8081), service(8081)]],
-  ['a port that moves in an argument too', [], ...[8080, 8081].map((port) => [web({ args: [`--port=${port}`] }), service(port)])],
+  [
+    'a port that moves in an argument too',
+    [],
+    ...[8080, 8081].map((port) => [web({ args: [`--port=${port}`] }), service(port)]),
+  ],
   ['a target port that becomes its name', [declared(8080)], service(), service('http')],
   ["a backend's port that becomes its name", app, ingress({ number: 80 }), ingress({ name: 'http' })],
   ['a new image of Pods that declare no port', [service()], web(), web({ image: 'b' })],
   ['a workload that joins the files', [service(), route(), gateway()], [], web()],
   ['a reordered selector of absent Pods', [], service(8080, { a: 'a', b: 'b' }), service(8080, { b: 'b', a: 'a' })],
-  ['a Secret that is renamed in its Certificate too', [...app, route()], ...['a', 'b'].map((secret) => [gateway({ secret }), certificate(secret)])],
-  ['another Secret that cert-manager issues for the Gateway', [...app, route()], ...['a', 'b'].map((secret) => gateway({ secret, annotations: issuer }))],
+  [
+    'a Secret that is renamed in its Certificate too',
+    [...app, route()],
+    ...['a', 'b'].map((secret) => [gateway({ secret }), certificate(secret)]),
+  ],
+  [
+    'another Secret that cert-manager issues for the Gateway',
+    [...app, route()],
+    ...['a', 'b'].map((secret) => gateway({ secret, annotations: issuer })),
+  ],
   ['a Certificate that joins the files', [...app, route(), gateway()], [], certificate('a')],
   ['a renamed route of an absent Gateway', app, route(), route({ name: 'site' })],
   ['a renamed route whose Namespace a listener may select', [...app, selecting('a')], route(), route({ name: 'site' })],

@@ -6,8 +6,8 @@ import { type GatewaySnapshot, type Listener, wellFormed } from '@kubewire/kube-
 import { printNeeds } from '../../cluster/doubt-reason.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import { buildPolicyIndex } from '../../policy/policy-index.ts'
 import { matchNamespace, namespaceNameLabel, type PolicyMatch } from '../../policy/network-policy.ts'
+import { buildPolicyIndex } from '../../policy/policy-index.ts'
 import { titledListLines } from '../uncompared/changed-values.ts'
 
 type Inputs = readonly [before: Input, after: Input]
@@ -21,7 +21,10 @@ interface ListenerOwner extends KubeObject {
  * Returns the inputs in which the routes of the Namespaces that both lack may attach, and a line for the report if a
  * listener needs other labels of them.
  */
-export function assumeAttachments(inputs: Inputs): { readonly inputs: Inputs; readonly notCompared: readonly string[] } {
+export function assumeAttachments(inputs: Inputs): {
+  readonly inputs: Inputs
+  readonly notCompared: readonly string[]
+} {
   const names = inputs.flatMap(({ snapshot }) => gatewayRoutesOf(snapshot).map((route) => refOf(route).namespace ?? ''))
   const hasSelector = inputs.some((input) => ownersOf(input).some(({ spec }) => listenersOf(spec).some(selectorOf)))
   const isAbsent = (name: string): boolean =>
@@ -69,7 +72,9 @@ function needsOf(input: Input, { spec }: ListenerOwner, absent: readonly string[
 function withAttachments(input: Input, absent: readonly string[]): Input {
   const allNamespaces = [
     ...input.snapshot.namespaces,
-    ...absent.filter((name) => !input.snapshot.namespaces.get(name)).map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+    ...absent
+      .filter((name) => !input.snapshot.namespaces.get(name))
+      .map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
   ]
   const names = allNamespaces.map((one) => refOf(one).name)
   const selectingByName = (listener: Listener): Listener => {

@@ -193,7 +193,9 @@ function servicePortChecks(
         if ((oldCount === 0) !== (newCount === 0)) return []
         if (newCount === 0 && !isChangedPort(inputs, ref, port, protocol)) return []
         const follow = (context: ExplainContext): readonly Hop[] =>
-          newCount === 0 ? withoutEndpoints(context, ref, port, protocol) : runPlan(context, [splitTraffic(plansIn(context), 'endpoints')])
+          newCount === 0
+            ? withoutEndpoints(context, ref, port, protocol)
+            : runPlan(context, [splitTraffic(plansIn(context), 'endpoints')])
         return {
           subject: printRef(ref),
           question: `${protocol} ${port}`,

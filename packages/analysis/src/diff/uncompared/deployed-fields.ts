@@ -26,7 +26,8 @@ export function deployedFieldsOf(id: string, text = ''): readonly string[] {
     return [value, ...valuesAt(value, 'items')].flatMap(fieldsOfWorkload)
   })
   // A template is not valid YAML, or not the YAML that it renders.
-  const blocks = text.includes('{{') && fields.length === 0 && workloadKind.test(text) ? text.match(labelsOrPortsBlock) : []
+  const blocks =
+    text.includes('{{') && fields.length === 0 && workloadKind.test(text) ? text.match(labelsOrPortsBlock) : []
   const lines = (blocks ?? []).flatMap((block) => block.split('\n').filter((line) => !releaseLabel.test(line)))
   return [...fields, ...lines].map(digestOf).sort()
 }
@@ -54,5 +55,7 @@ function fieldsOfWorkload(object: unknown): readonly unknown[] {
 }
 
 function selectableEntries(labels: unknown): readonly string[] {
-  return Object.entries(labels ?? {}).flatMap(([key, value]) => (releaseLabel.test(key) ? [] : `${key}=${JSON.stringify(value)}`))
+  return Object.entries(labels ?? {}).flatMap(([key, value]) =>
+    releaseLabel.test(key) ? [] : `${key}=${JSON.stringify(value)}`,
+  )
 }

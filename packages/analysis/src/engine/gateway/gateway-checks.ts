@@ -129,7 +129,9 @@ function printListenerNeed(gateway: ResolvedGateway, route: ResolvedRoute): stri
   const listeners = (route.object.spec?.parentRefs ?? [])
     .filter((parentRef) => parentKey(route.ref, parentRef) === printRef(gateway.ref))
     .map(({ sectionName, port }) =>
-      [sectionName ? `the listener ${sectionName}` : 'any listener', port && `on port ${port}`].filter(Boolean).join(' '),
+      [sectionName ? `the listener ${sectionName}` : 'any listener', port && `on port ${port}`]
+        .filter(Boolean)
+        .join(' '),
     )
   return `${printRef(gateway.ref)} with ${printSorted(listeners)}`
 }
@@ -148,9 +150,12 @@ export function certificatePremise(
   const secrets = certificateSecretsOf(listener).filter(({ name }) => name !== placeholderTlsSecretName)
   if (secrets.length === 0) return {}
   const assumed = secrets.filter(
-    (secret) => !snapshot.secrets.get(secret.name, secret.namespace) && !isIssuedSecret(input.objects, secret, gateway.object),
+    (secret) =>
+      !snapshot.secrets.get(secret.name, secret.namespace) && !isIssuedSecret(input.objects, secret, gateway.object),
   )
-  return { premise: { subject: 'certificate', need: printSorted(assumed.map(printRef)), isAssumed: assumed.length > 0 } }
+  return {
+    premise: { subject: 'certificate', need: printSorted(assumed.map(printRef)), isAssumed: assumed.length > 0 },
+  }
 }
 
 /**

@@ -102,8 +102,9 @@ export function throughHttpRoutes(
     [gateway.ref, route.ref],
   )
   return {
-    plan: continueUnlessFailed([{ ...matchedRuleHop, ...certificatePremise(context, parent, listener) }, ...checks, ...(accessChecks ?? [])], () =>
-      mayNeedNoBackend ? [] : planRouteBackends(context, parent, from, route, [rule]),
+    plan: continueUnlessFailed(
+      [{ ...matchedRuleHop, ...certificatePremise(context, parent, listener) }, ...checks, ...(accessChecks ?? [])],
+      () => (mayNeedNoBackend ? [] : planRouteBackends(context, parent, from, route, [rule])),
     ),
     hasRule: true,
     // Returns the request as the given backend Service receives it.

@@ -27,7 +27,11 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
   return [nextStep('service', { from, service, port: servicePort?.port ?? Number(port), protocol, via: 'endpoints' })]
 }
 
-export function printBackendNeed({ service, port, protocol = 'TCP' }: Omit<BackendReference, 'owner' | 'field'>): string {
+export function printBackendNeed({
+  service,
+  port,
+  protocol = 'TCP',
+}: Omit<BackendReference, 'owner' | 'field'>): string {
   return `${printRef(service)} with ${protocol} port ${port}`
 }
 
