@@ -103,7 +103,8 @@ export function referenceMutations(
   }))
   const isGrantForAbsent = (object: Fields): boolean =>
     valuesAt(object, 'spec.from.kind').some((kind) => isAbsent({ kind }))
-  return [...edits, ...deletions].filter(({ index }) => !isAbsent(objects[index]) && !isGrantForAbsent(objects[index]))
+  const isEditable = objects.map((object) => !isAbsent(object) && !isGrantForAbsent(object))
+  return [...edits, ...deletions].filter(({ index }) => isEditable[index])
 }
 
 /** A new image of an application, another replica count above zero, an unused label, or a renamed route or policy. */
