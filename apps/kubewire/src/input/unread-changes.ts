@@ -19,6 +19,7 @@ import {
   parseYamlOrKeepText,
   titledListLines,
 } from '@kubewire/analysis/internal'
+import { workloadKinds } from '@kubewire/kube-model/infer'
 import type { FileIndex, ProjectSettings, UnreadFile } from '@kubewire/manifests/internal'
 
 /**
@@ -121,7 +122,7 @@ function valueDigestsOf(
     .map(({ id, text }) => [id, leafDigests(parseYamlOrKeepText(text))])
 }
 
-const workloadKind = /\bkind"?: *["']?(?:Deployment|StatefulSet|DaemonSet)\b/
+const workloadKind = new RegExp(`\\bkind"?: *["']?(?:${[...workloadKinds].join('|')})\\b`)
 
 /**
  * Reports whether an unread file was removed, and its removal cannot let more clients in even if another tool deployed

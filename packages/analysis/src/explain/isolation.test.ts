@@ -14,6 +14,7 @@ import {
   service,
   streamRoute,
 } from '../fixtures/objects.ts'
+import { readManifests } from '../input/read-manifests.ts'
 import { toInput } from '../input/to-input.ts'
 import { explain } from './explain.ts'
 import { explainAnyPath } from './isolation.ts'
@@ -112,6 +113,14 @@ it('does not trust what is not rendered, or Pods that it has not seen', () => {
   expect(explainAnyPath([...base, service('x'), policy('p', '')], { from: 'deploy/c', to: 'svc/x' }).verdict).toBe(
     'unknown',
   )
+})
+
+it('advises keeping one definition of a repeated object, since the input may be one environment already', () => {
+  const repeated = [admits(), admits({ from: [peer('web')] })].map((one) => JSON.stringify(one))
+  const input = readManifests([...base.map((one) => JSON.stringify(one)), ...repeated].join('\n---\n'))
+  const { verdict, summary } = explainAnyPath(input, { to: 'svc/db' })
+  expect(verdict).toBe('unknown')
+  expect(summary).toContain('has several definitions; keep only one in the input')
 })
 
 it.each([

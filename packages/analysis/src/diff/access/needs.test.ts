@@ -7,6 +7,8 @@ const apiVersions = {
   NetworkPolicy: 'networking.k8s.io/v1',
   Ingress: 'networking.k8s.io/v1',
   Certificate: 'cert-manager.io/v1',
+  ExternalSecret: 'external-secrets.io/v1',
+  SealedSecret: 'bitnami.com/v1alpha1',
   CiliumNetworkPolicy: 'cilium.io/v2',
 }
 function object(kind, key, spec, metadata = {}) {
@@ -52,6 +54,11 @@ function gateway({ secret = 'a', namespaces = { from: 'All' }, annotations = {} 
 }
 const selecting = (tier) => gateway({ namespaces: { from: 'Selector', selector: { matchLabels: { tier } } } })
 const certificate = (secretName) => object('Certificate', 'edge/a', { secretName })
+const secretWriters = {
+  Certificate: certificate,
+  ExternalSecret: (name) => object('ExternalSecret', 'edge/a', { target: { name } }),
+  SealedSecret: (name) => object('SealedSecret', `edge/${name}`, {}),
+}
 const issuer = { 'cert-manager.io/cluster-issuer': 'a' }
 const app = [declared(8080), service()]
 
@@ -95,7 +102,11 @@ it.each([
     ...['8080', '8081'].map((value) => web({ env: [{ name: 'PORT', value }] })),
   ],
   ['another absent Secret of a listener', [...app, route()], gateway(), gateway({ secret: 'b' })],
-  ['a Certificate that writes another Secret', [...app, route(), gateway()], certificate('a'), certificate('b')],
+  ...Object.entries(secretWriters).map(([kind, writer]) => [
+    `another Secret in the listener's ${kind}`,
+    [...app, route(), gateway()],
+    ...['a', 'b'].map(writer),
+  ]),
   ['another label of an absent Namespace in a listener', [...app, route()], selecting('a'), selecting('b')],
   ['a new selector of a listener', [...app, route()], gateway(), selecting('a')],
   ...[
@@ -140,11 +151,11 @@ it.each([
   ['a new image of Pods that declare no port', [service()], web(), web({ image: 'b' })],
   ['a workload that joins the files', [service(), route(), gateway()], [], web()],
   ['a reordered selector of absent Pods', [], service(8080, { a: 'a', b: 'b' }), service(8080, { b: 'b', a: 'a' })],
-  [
-    'a Secret that is renamed in its Certificate too',
+  ...Object.entries(secretWriters).map(([kind, writer]) => [
+    `a Secret that is renamed in its ${kind} too`,
     [...app, route()],
-    ...['a', 'b'].map((secret) => [gateway({ secret }), certificate(secret)]),
-  ],
+    ...['a', 'b'].map((secret) => [gateway({ secret }), writer(secret)]),
+  ]),
   [
     'another Secret that cert-manager issues for the Gateway',
     [...app, route()],

@@ -76,6 +76,9 @@ const texts = {
   'kustomization.yaml': kustomization,
   'patched/kustomization.yaml': `${kustomization}    target: {kind: Service}\n`,
   'web.yaml': deployment,
+  'job.yaml': deployment.replace('Deployment', 'Job'),
+  'cron.yaml':
+    'kind: CronJob\nspec: {schedule: "@daily", jobTemplate: {spec: {template: {metadata: {labels: {app: web}}}}}}',
   'templates/web.yaml': `{{- if .Values.enabled }}\n${deployment}{{- end }}\n`,
 }
 
@@ -90,7 +93,9 @@ it.each([
   ['kustomization.yaml', 'value: 2', 'value: 3', false],
   ['kustomization.yaml', 'newTag: v1', 'newTag: v2', false],
   ['patched/kustomization.yaml', 'newTag: v1', 'newTag: v2', false],
-  ...['web.yaml', 'templates/web.yaml'].flatMap((id) => [
+  ['cron.yaml', 'app: web', 'app: other', true],
+  ['cron.yaml', 'daily', 'weekly', false],
+  ...['web.yaml', 'job.yaml', 'templates/web.yaml'].flatMap((id) => [
     [id, 'app: web', 'app: other', true],
     [id, 'name: http', 'name: web', true],
     [id, '8080', '8081', true],

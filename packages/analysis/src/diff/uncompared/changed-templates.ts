@@ -91,8 +91,8 @@ function createTemplateTextLookup(all: readonly Template[]): (template: Template
 }
 
 /**
- * Removes comments, blank lines, `image:` lines and a kustomization's `images`. `#` comments and `image:` lines that contain `{`
- * are kept, since they may hold template code.
+ * Removes comments, blank lines, `image:` lines and a kustomization's `images`. `#` comments and `image:` lines that
+ * contain `{` are kept, since they may hold template code.
  */
 function significantText(id: string, text = ''): string {
   return withoutHelmComments(id, text)

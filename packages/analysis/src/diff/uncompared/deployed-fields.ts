@@ -1,6 +1,7 @@
 // Picks the fields of an unread file that decide which objects a kustomization deploys, and which connections the Pods
 // of a workload get.
 
+import { workloadKinds } from '@kubewire/kube-model/infer'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { digestOf } from '../../input/digest.ts'
 import { valuesAt } from '../../input/values-at.ts'
@@ -9,7 +10,7 @@ const kustomizationFields = [
   ...['resources', 'bases', 'components', 'helmCharts', 'patches.path', 'patchesJson6902.path'],
   ...['namespace', 'namePrefix', 'nameSuffix'],
 ]
-const workloadKind = /^kind: *["']?(?:Deployment|StatefulSet|DaemonSet|ReplicaSet|Rollout|Pod)\b/m
+const workloadKind = new RegExp(`^kind: *["']?(?:${[...workloadKinds, 'Job', 'CronJob', 'Pod'].join('|')})\\b`, 'm')
 /** The lines of a template's `labels` or `ports`. */
 const labelsOrPortsBlock = /^( *)(?:labels|ports):.*(?:\n\1[ -].*)*/gm
 /** These labels change with every release. */
@@ -47,7 +48,8 @@ function fieldsOfKustomization(kustomization: unknown): readonly unknown[] {
 function fieldsOfWorkload(object: unknown): readonly unknown[] {
   const [kind] = valuesAt(object, 'kind')
   if (!workloadKind.test(`kind: ${kind}`)) return []
-  const pods = kind === 'Pod' ? [object] : valuesAt(object, 'spec.template')
+  const pods =
+    kind === 'Pod' ? [object] : valuesAt(object, `spec.${kind === 'CronJob' ? 'jobTemplate.spec.' : ''}template`)
   const namespace = valuesAt(object, 'metadata.namespace')
   const labels = valuesAt(pods, 'metadata.labels').flatMap(selectableEntries).sort()
   const ports = ['containers', 'initContainers'].flatMap((key) => valuesAt(pods, `spec.${key}.ports`)).map(digestOf)

@@ -1,5 +1,5 @@
 // Lint rule `tls-secret-missing`: reports a Secret that an Ingress's `tls` section names but that does not exist, so
-// that clients get the controller's default certificate. Secrets that cert-manager will issue are not reported.
+// that clients get the controller's default certificate. Secrets that a controller will write are not reported.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { isIssuedSecret } from '../../input/issued-secrets.ts'
@@ -12,7 +12,7 @@ export const tlsSecretMissing: LintRule = {
   docs:
     'Without the Secret, the default certificate is served, which browsers do not trust, and HTTP is still ' +
     'redirected to HTTPS. The rule skips Secrets that will be issued later: through cert-manager annotations, ' +
-    '`kubernetes.io/tls-acme` or a Certificate object.',
+    '`kubernetes.io/tls-acme` or a Certificate, ExternalSecret or SealedSecret.',
   example: `apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: front, namespace: shop}
