@@ -91,4 +91,4 @@ it('the workflow fails if a connection starts or stops reaching, and passes for 
     } finally {
       rmSync(root, { recursive: true })
     }
-  }, absentKinds.length))
+  }, fileOfByLayout.length))

@@ -193,9 +193,9 @@ export const layouts: Record<string, (one: Fields) => string> = {
 
 /** The kinds of object that a repository may leave to another. */
 export const absentKinds: readonly (readonly string[])[] = [
-  [],
-  ['Namespace'],
   ['Gateway', 'GatewayClass'],
+  ['Namespace'],
   ['Deployment', 'StatefulSet', 'DaemonSet'],
+  [],
   ['Namespace', 'Gateway', 'GatewayClass', 'IngressClass'],
 ]
