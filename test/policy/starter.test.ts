@@ -218,15 +218,15 @@ it('init joins the directories of an ArtifactGenerator, and the workflow annotat
 
 it('init keeps a kubewire.yaml with one environment for each directory, and says which to join', options, async () => {
   const [deployment, service] = app('web')
-  const environments = { a: { sources: [{ directory: 'k8s/a' }] }, b: { sources: [{ directory: 'k8s/b' }] } }
+  const environments = { a: { sources: [{ directory: 'a' }] }, b: { sources: [{ directory: 'b' }] } }
   const { shell, read, commit } = await repository({
-    'k8s/a/all.yaml': yamlOf(deployment),
-    'k8s/b/all.yaml': yamlOf(service),
+    'a/all.yaml': yamlOf(deployment),
+    'b/all.yaml': yamlOf(service),
     'kubewire.yaml': stringify({ environments }),
   })
   for (const command of ['init', 'init --ci'])
     expect(shell(`kubewire ${command}`).stderr).toContain('join the environments a, b,')
   expect(read('kubewire.yaml')).toBe(stringify({ environments }))
-  commit({ 'kubewire.yaml': stringify({ environments: { all: { sources: [{ directory: 'k8s' }] } } }) })
+  commit({ 'kubewire.yaml': stringify({ environments: { all: { sources: [{ directory: '.' }] } } }) })
   expect(shell('kubewire init --dry-run').stderr).not.toContain('join the environments')
 })
