@@ -31,7 +31,6 @@ import {
   UnstableFields,
 } from '@kubewire/manifests/internal'
 import { type Output, writeStderrLines } from '../output/output.ts'
-import { adviceOnUnreadAdditions } from '../starter/parent-advice.ts'
 import {
   allFieldsAsEdits,
   buildInputPair,
@@ -43,6 +42,7 @@ import {
 import type { DiffSide } from './git-revision.ts'
 import { findMaskedChanges } from './masked-changes.ts'
 import { isScenarioText, withoutScenarioFiles } from './own-tests.ts'
+import { adviceOnUnreadAdditions } from './parent-advice.ts'
 import { environmentLoadOptions } from './read-input.ts'
 import { findUncomparedChanges, type SideFiles, type UncomparedChanges } from './unread-changes.ts'
 

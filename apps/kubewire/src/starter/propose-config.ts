@@ -19,6 +19,7 @@ import {
   requireRenderedEnvironment,
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
+import { adviceOnParents } from '../input/parent-advice.ts'
 import type { Output } from '../output/output.ts'
 import {
   adviceOnArtifacts,
@@ -28,7 +29,6 @@ import {
   findArtifactEnvironments,
   needsSnippetsAllowed,
 } from './advice.ts'
-import { adviceOnParents } from './parent-advice.ts'
 import type { RenderedEnvironment } from './plan-tests.ts'
 
 /** Renders the sources of an environment into Kubernetes objects. */
