@@ -1,14 +1,16 @@
 // The probe's programs for real, against servers on loopback. kubectl is a script that runs its command here.
 
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
 import { createServer as createTcpServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clusterInput, explain } from '@kubewire/analysis'
 import { planProbe, probe } from '@kubewire/analysis/internal'
-import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { runCli } from '../run-cli.ts'
 import { createCommandRunner } from './run-command.ts'
 import { scripts } from './scripts.ts'
@@ -30,7 +32,7 @@ function install(kubectl, ...programs) {
 
 const runsHere = 'while [ "$1" != -- ]; do shift; done; shift; exec "$@"'
 
-async function probeHere(question, run = createCommandRunner()) {
+async function probeHere(question, run = createCommandRunner(), options = {}) {
   const input = clusterInput([
     {
       apiVersion: 'v1',
@@ -39,7 +41,7 @@ async function probeHere(question, run = createCommandRunner()) {
       spec: { containers: [{ name: 'main' }] },
     },
   ])
-  return probe(await planProbe(input, question, { scripts }), await explain(input, question), run)
+  return probe(await planProbe(input, question, { scripts, ...options }), await explain(input, question), run)
 }
 
 it.for([
@@ -97,6 +99,44 @@ it.for([
     expect([new Set(toAddress), new Set(hellos)]).toEqual([new Set([false]), new Set([true])])
   },
 )
+
+describe.for([
+  ['curl', 'pod/client', ['curl']],
+  ['openssl', 'pod/client', ['openssl']],
+  ['Node.js in a Pod', 'pod/client', []],
+  ['this machine', '', []],
+])('the headers of -H, with %s', ([_, from, programs]) => {
+  const [cert, key] = ['tls.crt', 'tls.key'].map((name) => join(scratch, name))
+  beforeAll(() => {
+    const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop.test'.split(' ')
+    const files = ['-addext', 'subjectAltName=DNS:shop.test', '-out', cert, '-keyout', key]
+    execFileSync(locate('openssl'), [...request, ...files], { stdio: 'ignore' })
+  })
+
+  it.for([
+    ['go to a verified server', { isTrusted: true }, 'Bearer example', 'reaches', /gets 200/],
+    ['go to any server with --insecure', { isInsecure: true }, 'Bearer example', 'reaches', /gets 200/],
+    ['do not go to a server of an unknown CA', {}, undefined, 'unknown', /does not accept the certificate/],
+    ['do not go to a server of another name', { isTrusted: true, host: 'pay.test' }, undefined, 'fails', /certificate/],
+  ])('%s', async ([_, { isTrusted, isInsecure, host = 'shop.test' }, token, verdict, summary], { skip }) => {
+    skip(!programs.every(locate))
+    symlinkSync(process.execPath, join(install(runsHere, ...programs), 'node'))
+    if (isTrusted) for (const name of ['CURL_CA_BUNDLE', 'SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS']) vi.stubEnv(name, cert)
+    const received = []
+    const server = createTlsServer({ cert: readFileSync(cert), key: readFileSync(key) }, ({ headers }, response) => {
+      received.push([headers.host, headers['user-agent'], headers.authorization])
+      response.writeHead(headers.authorization ? 200 : 403).end()
+    }).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const site = `${host}:${server.address().port}`
+    const question = { from, to: `https://${site}/`, resolve: `${site}:127.0.0.1` }
+    const headers = ['Authorization: Bearer example']
+    const probed = await probeHere({ ...question, headers }, createCommandRunner(), { isInsecure })
+    server.close()
+    expect(received).toEqual([[site, 'kubewire-probe', token]])
+    expect(probed).toMatchObject({ verdict, summary: expect.stringMatching(summary) })
+  })
+})
 
 it.each([
   [10_000, 19_000],

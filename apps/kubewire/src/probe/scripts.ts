@@ -3,10 +3,14 @@
 // packages/analysis/src/probe/read-output.ts interprets. Neither follows a redirect or uses a proxy.
 //
 // KIND selects the check: `resolve` looks up ADDRESS, `tcp` only connects, and `http` and `https` send one request.
+// `verified-https` is `https`, but a server whose certificate is rejected gets the request without HEADERS.
 // The connection goes to ADDRESS and PORT. HOST is the Host header, SERVER_NAME is the name for SNI and certificate
 // verification, and HEADERS has one header per line.
 
 import { checkTimeoutSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
+
+/** The only header, besides Host and Connection, that `verified-https` sends to an unverified server. */
+const userAgent = 'User-Agent: kubewire-probe'
 
 /**
  * A script for `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It must not
@@ -30,16 +34,17 @@ setTimeout(end, ${checkTimeoutSeconds * 1000}, "timed out")
 if (kind === "resolve") require("dns").lookup(address, { all: true }, (error, all) => end(error ? "exit 2" : all.map((one) => one.address + " STREAM").join("\n")))
 else {
   const to = { host: address, port: Number(port) }
-  const socket = kind !== "https" ? net.connect(to) : tls.connect({ ...to, servername: net.isIP(name) ? "" : name, rejectUnauthorized: false })
-  socket.on("connect", () => { console.log("Connected"); if (kind === "tcp") end("") })
+  const socket = !kind.endsWith("https") ? net.connect(to) : tls.connect({ ...to, servername: net.isIP(name) ? "" : name, rejectUnauthorized: false })
+  const send = (lines) => socket.write([method + " " + path + " HTTP/1.1", "Host: " + host, "Connection: close", ...lines.split("\n"), "", ""].join("\r\n"))
+  socket.on("connect", () => { console.log("Connected"); if (kind === "tcp") end(""); if (kind === "http") send(headers) })
   socket.on("secureConnect", () => {
     const peer = socket.getPeerCertificate(), mismatch = tls.checkServerIdentity(name, peer)
     const fault = mismatch ? "hostname mismatch, it is for " + (peer.subjectaltname || (peer.subject || {}).CN) : socket.authorizationError
     console.log("TLS established " + JSON.stringify(peer.subject) + (fault ? "\nverify error:num=0:" + fault : ""))
+    send(fault && kind === "verified-https" ? "${userAgent}" : headers)
   })
   socket.on("data", (data) => { got += data.toString("latin1"); if (got.length > ${maxOutputBytes} || !/^HTTP\//.test(got) && got.length > 8 || /^HTTP\/\S+ [23][^]*\r\n\r\n/.test(got)) end("") })
   socket.on("error", (error) => end([error, ...(error.errors || [])].map((one) => one.code + " " + one.message).join(" "))).on("end", () => end(""))
-  if (kind !== "tcp") socket.write([method + " " + path + " HTTP/1.1", "Host: " + host, "Connection: close", ...headers.split("\n"), "", ""].join("\r\n"))
 }
 `
 
@@ -57,7 +62,8 @@ else {
  * - `http`: curl, bash, nc.
  * - `https`: curl, openssl, Node.js. Without any of them, the check prints `no tool` and continues as a `tcp` check.
  *
- * After a certificate error (exit status 51, 60 or 77), curl runs again without verification. `limit` runs a command in
+ * After a certificate error (exit status 51, 60 or 77), curl runs again without verification, and so does openssl
+ * for `verified-https`. `-verify` is needed for OpenSSL 1.1.1 to end the handshake at an error. `limit` runs a command in
  * the background, with its standard input preserved through descriptor 3, and kills it after `checkTimeoutSeconds`.
  *
  * The checks count against the container's memory limit, so only the first check may start Node.js. wget is not used,
@@ -85,7 +91,8 @@ by_curl() {
   curl -q -sSvgN --noproxy '*' --http1.1 --path-as-is --connect-timeout 4 -m ${checkTimeoutSeconds} "$@" -H "Host: $host" --connect-to "::$peer" "$kind://$site$path"
 }
 check() {
-  kind=$1 address=$2 port=$3 host=$4 path=$5 name=$6 peer=$2:$3 site=$6
+  kind=$1 address=$2 port=$3 host=$4 path=$5 name=$6 peer=$2:$3 site=$6 unverified=$headers
+  [ $kind = verified-https ] && kind=https unverified='${userAgent}'
   case $address in *:*) peer=[$2]:$3 ;; esac
   case $name in *:*) site=[$6] ;; esac
   if [ $kind = resolve ]; then
@@ -95,13 +102,17 @@ check() {
     return
   fi
   if [ $kind != tcp ] && has curl; then
-    by_curl; case $? in 51 | 60 | 77) by_curl -k ;; esac
+    by_curl; case $? in 51 | 60 | 77) headers=$unverified; by_curl -k ;; esac
     return
   fi
   if [ $kind = https ]; then
     if has openssl; then
       set -- -verify_ip "$name"
       case $name in *:*) ;; *[!0-9.]*) set -- -servername "$name" -verify_hostname "$name" ;; esac
+      if [ "$unverified" != "$headers" ]; then
+        got=$(request | limit openssl s_client -quiet -state -connect "$peer" -verify 100 -verify_return_error "$@" 2>&1 | head -c ${maxOutputBytes})
+        case ${'$'}{got%%HTTP/*} in *'verify error:'*) headers=$unverified ;; *) printf '%s\n' "$got"; return ;; esac
+      fi
       request | limit openssl s_client -quiet -state -connect "$peer" "$@"
       return
     fi

@@ -23,6 +23,11 @@ export interface ProbeCheck {
    * as SNI.
    */
   readonly tlsServerName?: string | undefined
+  /**
+   * Restricts the user's headers, which may be credentials. With `if-verified`, an HTTPS request has them only if the
+   * certificate is verified. By default they are always sent.
+   */
+  readonly sendsHeaders?: 'always' | 'if-verified' | 'never'
 }
 
 /** The options of `explain --probe`. */
@@ -33,7 +38,7 @@ export interface ProbeOptions {
   readonly kubectlFlags?: readonly string[]
   /** The image for ephemeral containers. Without an image, the probe adds no containers. */
   readonly image?: string
-  /** If true, a certificate that the client does not trust is not reported as a failure. */
+  /** If true, a certificate that the client does not trust gets the headers, and is not reported as a failure. */
   readonly isInsecure?: boolean
 }
 
@@ -75,7 +80,7 @@ export function execCommand(
     '-c',
     settings.scripts.sh,
     'kubewire-probe',
-    ...requestArgs(settings),
+    ...requestArgs(settings, checks),
     ...checks.flatMap(checkArgs),
   ]
   return kubectlExecCommand(settings, pod, container, argv)
@@ -219,10 +224,12 @@ function commonFlags({ kubectlFlags = [] }: ProbeSettings, { namespace }: KnownP
 type ScriptCheck = Omit<ProbeCheck, 'port'> & { readonly port: number | string }
 
 function nodeArgs(settings: ProbeSettings, check: ScriptCheck): readonly string[] {
-  return ['-e', settings.scripts.node, '--', ...requestArgs(settings), ...checkArgs(check)]
+  return ['-e', settings.scripts.node, '--', ...requestArgs(settings, [check]), ...checkArgs(check)]
 }
 
-function requestArgs({ method, headers }: ProbeSettings): readonly string[] {
+/** The checks of one command share their headers, so one that must have none omits them for all. */
+function requestArgs({ method, headers: given }: ProbeSettings, checks: readonly ScriptCheck[]): readonly string[] {
+  const headers = checks.some(({ sendsHeaders }) => sendsHeaders === 'never') ? [] : given
   const allHeaders = headers.some(isUserAgent) ? headers : ['User-Agent: kubewire-probe', ...headers]
   return [method, allHeaders.join('\n')]
 }
@@ -235,12 +242,21 @@ function isUserAgent(line: string): boolean {
  * Returns the six script arguments of a check: kind, address, port, Host header, request path and TLS server name. The
  * host and path may come from an annotation or a redirect, so they are sanitized to prevent request injection.
  */
-function checkArgs({ kind, address, port, hostHeader, path, tlsServerName }: ScriptCheck): readonly string[] {
+function checkArgs({
+  kind,
+  address,
+  port,
+  hostHeader,
+  path,
+  tlsServerName,
+  sendsHeaders,
+}: ScriptCheck): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
   const isValidHost = hostHeader === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(hostHeader)
   // Ensures a leading slash, and percent-encodes `#` and everything but visible ASCII.
   const target = path.replace(/^\/?/, '/').replaceAll(/[^!-~]+|#/g, encode)
   const safeHostHeader = isValidHost ? hostHeader : 'invalid'
-  return [kind, address, String(port), safeHostHeader, target, tlsServerName ?? hostNameOf(safeHostHeader)]
+  const scriptKind = kind === 'https' && sendsHeaders === 'if-verified' ? 'verified-https' : kind
+  return [scriptKind, address, String(port), safeHostHeader, target, tlsServerName ?? hostNameOf(safeHostHeader)]
 }

@@ -14,7 +14,7 @@ import type { CandidateCauses } from './diagnose-backend.ts'
 import { type BackendReply, diagnoseResponseLimits } from './diagnose-limits.ts'
 import { diagnoseReply } from './diagnose-reply.ts'
 import { diagnoseCertificate, diagnoseServerName } from './diagnose-tls.ts'
-import type { PathObservations, ProbeExchange, ProbeObservations } from './observe.ts'
+import { lacksUserHeaders, type PathObservations, type ProbeExchange, type ProbeObservations } from './observe.ts'
 import type { ProbeBackend } from './plan-backends.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isSuccess, type ProbeReply, printReply } from './read-output.ts'
@@ -44,13 +44,36 @@ export function diagnoseConnection(evidence: ConnectionEvidence): readonly Hop[]
     const certificateHop = settings.isInsecure
       ? undefined
       : diagnoseCertificate(context, exchanges, candidateCauses.route)
-    const replyHop = diagnoseBadReply(evidence, lastExchange) ?? diagnoseRedirect(exchanges, candidateCauses)
+    const isReplyInconclusive = mayNeedUserHeaders(lastExchange)
+    if (isReplyInconclusive && verdictOf(backendHops) !== 'reaches') return []
+    const replyHop = isReplyInconclusive
+      ? (certificateHop ?? droppedHeadersHop(lastExchange, candidateCauses))
+      : (diagnoseBadReply(evidence, lastExchange) ?? diagnoseRedirect(exchanges, candidateCauses))
     const hops = [replyHop, diagnoseHttpProxy(observations)].filter((hop) => hop !== undefined)
     // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
     // client.
     return certificateHop && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificateHop] : hops
   }
   return diagnoseWithoutResponse(evidence)
+}
+
+/**
+ * Reports whether a request lacked the user's headers, and got a reply that they might have prevented: a client error,
+ * or a redirect of an unverified server, such as to a login. A rejected protocol or host has another cause.
+ */
+function mayNeedUserHeaders(exchange: ProbeExchange): boolean {
+  const { status = 0, peerProtocol, rejectsHost } = exchange.reply
+  const hasOtherCause = status === 421 || peerProtocol !== undefined || rejectsHost === true
+  const lowestStatus = exchange.check.sendsHeaders === 'if-verified' ? 300 : 400
+  return lacksUserHeaders(exchange) && status >= lowestStatus && status < 500 && !hasOtherCause
+}
+
+function droppedHeadersHop({ check, reply }: ProbeExchange, { route }: CandidateCauses): Hop {
+  return inconclusiveHop('route', {
+    what: `${printCheck(check)} ${printReply(reply)}; it followed a redirect from HTTPS to HTTP, and so had no header of -H`,
+    object: route,
+    fix: 'make the redirect keep https://; behind a proxy that ends TLS, make the application trust X-Forwarded-Proto',
+  })
 }
 
 /**

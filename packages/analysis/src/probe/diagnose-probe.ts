@@ -11,7 +11,7 @@ import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import { printCheck } from './commands.ts'
 import type { CandidateCauses } from './diagnose-backend.ts'
 import { diagnosePath } from './diagnose-path.ts'
-import type { PathObservations, ProbeObservations } from './observe.ts'
+import { lacksUserHeaders, type PathObservations, type ProbeObservations } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { printReply } from './read-output.ts'
 import { mergeHops, type ProbedHop, revisePrediction } from './revise-prediction.ts'
@@ -97,10 +97,10 @@ export function diagnoseProbe(
 /** Returns one line for each request or connection that a client attempted. */
 function printExchanges({ clientPath: { client }, exchanges }: PathObservations): readonly string[] {
   const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
-  return exchanges.map(
-    ({ check, reply }) =>
-      `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificateProblem ? ', if the certificate is not verified' : ''}`,
-  )
+  return exchanges.map(({ check, reply }) => {
+    const headersNote = lacksUserHeaders({ check, reply }) ? ' without the headers of -H' : ''
+    return `from ${from}, ${printCheck(check)}${headersNote} ${printReply(reply)}${reply.certificateProblem ? ', if the certificate is not verified' : ''}`
+  })
 }
 
 /** Formats the result like `printDiagnosis`, and adds the basis of each hop and what the probe did. */

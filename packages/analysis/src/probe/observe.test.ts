@@ -1,7 +1,7 @@
 // What a probe may and may not do on a production cluster.
 import { describe, expect, it } from 'vitest'
 import { httpResponseOutput, pod, probeFakeCluster, scripts } from '../fixtures/fake-probe-cluster.ts'
-import { ingress, object } from '../fixtures/objects.ts'
+import { ingress, object, service } from '../fixtures/objects.ts'
 import { printCommand } from './commands.ts'
 import { printProbeScript } from './print-probe-script.ts'
 import { createProbeSession } from './session.ts'
@@ -45,6 +45,56 @@ it.each([
   ['port 443 of a node', { to: 'http://api:30080', outputs: { 'http api ': redirect('https://api/') } }, /https/],
 ])('does not connect to %s', async (_, world, pattern) => {
   expect((await linesOf(world)).filter((line) => pattern.test(line))).toEqual([])
+})
+
+describe('the headers of -H', () => {
+  const headers = ['Authorization: Bearer example']
+  /** Returns how each request to the destination carries the headers. */
+  const requestsOf = ({ commands }) =>
+    commands.map(print).flatMap((line) => {
+      const kind = / (\S*https?) shop\.test /.exec(line)?.[1]
+      return kind === undefined ? [] : `${kind} ${line.includes('Bearer') ? 'with' : 'without'}`
+    })
+  const downgrade = { 'https shop.test .* /$': redirect('http://shop.test/a') }
+
+  it.each([
+    ['follow a redirect within HTTP', 'http', { ' /$': redirect('/a') }, {}, ['http with', 'http with']],
+    [
+      'need a verified server after a redirect to HTTPS',
+      'http',
+      { ' http shop': redirect('https://shop.test/') },
+      {},
+      ['http with', 'verified-https with'],
+    ],
+    [
+      'are dropped for good by a redirect from HTTPS to HTTP',
+      'https',
+      { ...downgrade, ' /a$': redirect('https://shop.test/b') },
+      {},
+      ['verified-https with', 'http without', 'https without'],
+    ],
+    ['are dropped by it with --insecure too', 'https', downgrade, { isInsecure: true }, ['https with', 'http without']],
+  ])('%s', async (_, scheme, outputs, options, expected) => {
+    const result = await probeFakeCluster({ from: '', to: `${scheme}://shop.test/`, headers, outputs, ...options })
+    expect(requestsOf(result)).toEqual(expected)
+  })
+
+  it.each([
+    [403, 'unknown'],
+    [502, 'fails'],
+    [200, 'reaches'],
+  ])('if they were dropped, status %i gives the verdict %s', async (status, verdict) => {
+    const outputs = { 'https api ': redirect('http://api/a'), ' /a$': httpResponseOutput(status) }
+    const objects = [service('api', { clusterIP: '10.96.0.80', ports: [{ port: 443, targetPort: 8080 }] })]
+    const { probed } = await probeFakeCluster({ to: 'https://api/', headers, outputs, objects })
+    expect(probed.verdict).toBe(verdict)
+    expect(probed.probe.connections[1]).toContain('without the headers of -H')
+  })
+
+  it('go to an endpoint whatever its certificate', async () => {
+    const [exec] = await linesOf({ to: 'https://api:80', headers })
+    expect(exec).toMatch(/Bearer.* verified-https api 80 .* https 10\.244\.1\.1 /s)
+  })
 })
 
 it('follows four redirects at most', async () => {

@@ -63,6 +63,11 @@ export interface ProbeObservations {
   readonly backendObservations: ReadonlyMap<ProbeBackend, BackendObservations>
 }
 
+/** Reports whether the user gave headers, and the request was sent without them. */
+export function lacksUserHeaders({ check, reply }: ProbeExchange): boolean {
+  return check.sendsHeaders === 'if-verified' ? reply.certificateProblem !== undefined : check.sendsHeaders === 'never'
+}
+
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
 export async function runProbeChecks({ clientPaths }: ProbePlan, session: ProbeSession): Promise<ProbeObservations> {
   const results = startChecks(clientPaths, session)

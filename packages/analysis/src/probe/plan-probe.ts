@@ -112,6 +112,8 @@ export async function planProbe(
   const clients = groupStepsByClient(steps)
   const gaps = new Set<string>()
   const backendsByCheck = new Map<string, ProbeBackend>()
+  const headers = (question.headers ?? []).filter((line) => !/^host:/i.test(line))
+  const sendsHeaders: ProbeCheck['sendsHeaders'] = options.isInsecure ? 'always' : 'if-verified'
   const clientPaths = [...clients].slice(0, maxClients).map(([from, clientSteps]) => {
     const clientPath = planClientPath(context, target, from, clientSteps)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
@@ -125,10 +127,12 @@ export async function planProbe(
     if (clientPath.client === undefined)
       gaps.add('nothing can be run on the client; name a running Pod, or omit --from to connect from this machine')
     if (clientPath.backends.some(({ protocol }) => protocol !== 'TCP')) gaps.add('only TCP connections are tried')
-    return { ...clientPath, backends }
+    const { destinationCheck: check } = clientPath
+    // Only the destination is verified, because the certificate of an endpoint seldom has the name in the URL.
+    const destinationCheck = check && headers.length > 0 ? { ...check, sendsHeaders } : check
+    return { ...clientPath, destinationCheck, backends }
   })
   if (clients.size > maxClients) gaps.add(`only ${maxClients} of ${clients.size} client Pods are probed`)
-  const headers = (question.headers ?? []).filter((line) => !/^host:/i.test(line))
   return {
     context,
     description: `${question.from || 'this machine'} → ${question.to}`,

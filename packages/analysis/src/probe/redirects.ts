@@ -30,7 +30,10 @@ export function classifyRedirect(check: ProbeCheck, location: string): ProbeRedi
   // `to` uses a default port, which is known to be reachable only if the current request used a default port too.
   if (check.port !== (check.kind === 'https' ? 443 : 80)) return { kind: 'unmapped' }
   const kind = to.protocol === 'https:' ? 'https' : 'http'
-  return { kind: 'follow', check: { ...followed, kind, port: kind === 'https' ? 443 : 80, hostHeader: to.host } }
+  const next = { ...followed, kind, port: kind === 'https' ? 443 : 80, hostHeader: to.host } as const
+  // Anyone on the network can read a request after HTTPS is left, and choose where its redirect leads.
+  const dropsHeaders = check.sendsHeaders !== undefined && check.kind === 'https' && kind === 'http'
+  return { kind: 'follow', check: dropsHeaders ? { ...next, sendsHeaders: 'never' } : next }
 }
 
 /** Reports whether two checks of the same host send the same request, which indicates a redirect loop. */
