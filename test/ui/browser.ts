@@ -20,8 +20,8 @@ export const whyNoBrowser: string | undefined =
     : undefined
 
 /** Starts the browser. */
-export function startBrowser(): Promise<Browser> {
+export function startBrowser(flags: readonly string[] = []): Promise<Browser> {
   if (executablePath === undefined) throw new Error(whyNoBrowser)
   // Chromium refuses its own sandbox to root.
-  return chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] })
+  return chromium.launch({ executablePath, args: [...flags, ...(process.getuid?.() === 0 ? ['--no-sandbox'] : [])] })
 }

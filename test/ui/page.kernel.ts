@@ -73,7 +73,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
     await page.keyboard.press('Enter')
     await page.getByRole('heading', { name: 'Answers 10.96.10.1' }).waitFor()
     expect(await litTitles()).toEqual(expect.arrayContaining(['errors', 'cache', 'kubernetes', '10.96.10.1']))
-    expect(page.url()).toBe(`${url}#name?name=tea.shop.svc.cluster.local`)
+    expect(page.url()).toBe(`${new URL('/', url)}#name?name=tea.shop.svc.cluster.local`)
     const other = await context.newPage()
     await other.goto(page.url())
     await other.getByRole('heading', { name: 'Answers 10.96.10.1' }).waitFor()
@@ -197,7 +197,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
   })
 
   test('nobody else may read the cluster, and the page may load nothing from elsewhere', async () => {
-    const reply = await ask(url, '/cluster.json', { host: 'attacker.example.org' })
+    const reply = await ask(url, `/cluster.json${new URL(url).search}`, { host: 'attacker.example.org' })
     expect(reply.status).toBe(403)
     const own = await ask(url, '/', {})
     expect(own.status).toBe(200)

@@ -33,6 +33,7 @@ export { validateObject } from './files/validate-object.ts'
 export { isInside, repositoryRoot } from './kustomizations.ts'
 export { loadPaths } from './load-manifests.ts'
 export { checkManifestSize, isChart, isDirectory, readFileText, unreadablePathError } from './read-file.ts'
+export { onPathRead } from './read-paths.ts'
 export {
   decodeValue,
   isMapping,

@@ -6,6 +6,7 @@ import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { fieldsOf, listOf, stringsOf, type UnvalidatedFields } from './fields.ts'
 import { isDirectory, readFileText } from './read-file.ts'
+import { notePathsRead } from './read-paths.ts'
 
 /** A parsed kustomization file. */
 export interface Kustomization {
@@ -24,6 +25,8 @@ export interface Kustomization {
 
 /** Returns the path of a directory's kustomization file, if it has one. */
 export function findKustomizationFile(directory: string): string | undefined {
+  // Every directory that is scanned or rendered passes here.
+  notePathsRead([directory])
   return ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
     .map((name) => join(directory, name))
     .find((path) => existsSync(path) && !isDirectory(path))
@@ -93,6 +96,7 @@ export function buildKustomization(file: string, fields: UnvalidatedFields): Kus
   // `helmCharts` makes kubectl run with Helm enabled. A generator, which is not analysed, may then fetch a chart.
   const needsDownload = hasOtherRemotePath || (usesGenerators && charts.length > 0)
   const absolutePaths = [...paths.map((path) => resolve(directory, path)), ...charts.map(({ path }) => path)]
+  notePathsRead(absolutePaths)
   return {
     file,
     fields,

@@ -1,5 +1,5 @@
 // The JSON document that `kubewire ui` serves to the browser, which simulates the cluster's DNS, kube-proxy and ingress
-// controller from it. It contains the input (the objects of manifests or a live cluster) with sensitive data removed,
+// controller from it. It contains the input (the objects of manifests or a live cluster) with Secrets redacted,
 // and the flags that the simulation needs.
 
 import type { Corefile, IngressOptions, Input, RuleFinding } from '@kubewire/analysis'
@@ -19,6 +19,12 @@ export interface ClusterDocument {
   readonly objects: readonly KubeObject[]
   /** The objects of all other kinds, such as workloads and policies. */
   readonly others: readonly KubeObject[]
+  /** Where each of `objects` and then of `others` was read. Present only if several directories define one object. */
+  readonly placements?: readonly { readonly directory: string; readonly cluster: string | undefined }[]
+  /** The values of `-n` and `-l`, which have not been applied to the objects. */
+  readonly selection?: { readonly namespace: string; readonly selector: string }
+  /** The namespace of a name that the user enters without one. */
+  readonly namespace?: string
   /** The kinds that RBAC did not allow to be listed cluster-wide, each with the namespaces where listing succeeded. */
   readonly partial?: Input['partial']
   /** The charts and files that were not rendered. */
@@ -41,11 +47,6 @@ export interface ClusterDocument {
 
 /** The flags of `kubewire ui` that configure the simulated daemons. */
 export interface DocumentFlags {
-  /**
-   * Despite its name, the raw values of all the command's flags. `--set` (Helm values) is emptied, because it may
-   * contain secrets.
-   */
-  readonly ingress: object
   /** The options of the ingress controller, parsed from the flags. */
   readonly ingressOptions?: IngressOptions
   readonly 'cluster-cidr': readonly string[]

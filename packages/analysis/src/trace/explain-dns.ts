@@ -1,6 +1,7 @@
 // The public `explainDns` function, behind `kubewire dns explain`. It simulates one lookup against manifests, and adds
 // hints on why a name does not resolve.
 
+import type { Listener } from '@kubewire/dns-core'
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 import type { Corefile } from '../cluster/corefile.ts'
 import { createClusterDns, plainDnsListener } from '../cluster/dns-server.ts'
@@ -12,7 +13,7 @@ import type { Explained } from './explained.ts'
 import { serverBlockHints } from './hints/block-hints.ts'
 import { externalCnameHints, unresolvedNameHints } from './hints/name-hints.ts'
 import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
-import { explainLookupResult, simulateLookup } from './simulate-lookup.ts'
+import { explainLookupResult, type NameLookupResult, simulateLookup } from './simulate-lookup.ts'
 
 /** The DNS lookup that `explainDns` traces. */
 export interface DnsLookup {
@@ -33,6 +34,22 @@ export interface DnsLookup {
  * Resolves a name as the cluster DNS would, and explains each query and plugin step. Nothing is sent over the network.
  */
 export async function explainDns(source: Source, lookup: DnsLookup): Promise<Explained> {
+  const { explanation, problems, notes } = await traceLookup(source, lookup)
+  return { explanation, problems, notes }
+}
+
+/** The result of `explainDns`, with the parts from which its explanation is built. */
+interface TracedLookup extends Explained {
+  /** The DNS server's listener, which is already closed. */
+  readonly listener: Listener
+  readonly lookupResult: NameLookupResult
+  readonly hints: readonly Explanation[]
+  /** A clause that qualifies the answer, such as `, unless …`, or an empty string. */
+  readonly caveat: string
+}
+
+/** Does the work of `explainDns`. */
+export async function traceLookup(source: Source, lookup: DnsLookup): Promise<TracedLookup> {
   const input = toInput(source)
   const { name, type = 'A' } = lookup
   // `client` becomes a full name, such as `pod/shop/tea-0`. The snapshot may gain a Pod to represent a workload.
@@ -63,6 +80,10 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
     const isServiceMissing = !input.isCluster && isNotFound && namesOnlyMissingServices(lookupResult.attempts, snapshot)
     const caveat = isServiceMissing ? ', unless the Service is defined outside these files' : ''
     return {
+      listener,
+      lookupResult,
+      hints,
+      caveat,
       explanation: { ...explanation, what: explanation.what + caveat, steps: [...(explanation.steps ?? []), ...hints] },
       problems: [...input.problems, ...problems],
       notes: [...notes, ...(client === '' ? [] : assumedAddressNote(client, snapshot))],

@@ -2,12 +2,14 @@
 // nginx configuration generated from manifests, and adds hints on why the request fails. The explanation is a tree of
 // steps, each with a label (`where`), a text (`what`) and the objects that cause it (`origin`).
 
-import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
+import type { Explanation } from '@kubewire/kube-model'
+import { type Model, predictSnippetFaults, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { simulateController } from '@kubewire/nginx-gen/internal'
+import { type ControllerSimulation, simulateController } from '@kubewire/nginx-gen/internal'
 import { otherControllerOf } from '../cluster/gateway-controllers.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { createExplainContext } from '../engine/explain-context.ts'
+import type { Diagnosis } from '../engine/hop.ts'
 import { explainOtherController } from '../engine/web/other-controller.ts'
 import { ArgumentError } from '../errors.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
@@ -49,6 +51,26 @@ export function explainIngress(
   httpRequest: HttpRequest,
   options: IngressOptions = {},
 ): Explained & { readonly trace: Trace } {
+  const { trace, explanation, problems, notes } = traceRequest(source, httpRequest, options)
+  return { trace, explanation, problems, notes }
+}
+
+/** The result of `explainIngress`, with the parts from which its explanation is built. */
+interface TracedRequest extends Explained {
+  readonly trace: Trace
+  readonly request: SimulatedRequest
+  /** The model of the controller that got the request. */
+  readonly model: Model
+  readonly simulation: ControllerSimulation
+  /** Set if another class or Gateway serves the host. `simulation` then does not apply. */
+  readonly otherDiagnosis: Diagnosis | undefined
+  readonly hints: readonly Explanation[]
+  /** A clause that qualifies the answer, such as `, unless …`, or an empty string. */
+  readonly caveat: string
+}
+
+/** Does the work of `explainIngress`. */
+export function traceRequest(source: Source, httpRequest: HttpRequest, options: IngressOptions = {}): TracedRequest {
   const input = toInput(source)
   const client = resolveClientOrDestination(
     httpRequest.from ?? '192.0.2.99',
@@ -67,7 +89,8 @@ export function explainIngress(
   // The translation has the controller's model of the nginx configuration, and the problems found while building it.
   const { value: model, problems } = translation
   // There is one branch for each weighted backend. `gatewayTrace` is set only if a Gateway got the request.
-  const { gatewayTrace, branches } = simulateController(model, request, httpRequest.gateway || undefined)
+  const simulation = simulateController(model, request, httpRequest.gateway || undefined)
+  const { gatewayTrace, branches } = simulation
   if (httpRequest.gateway && gatewayTrace === undefined)
     throw new ArgumentError(
       `no handled Gateway ${httpRequest.gateway} (namespace/name) has a valid listener for ${httpRequest.url}`,
@@ -80,11 +103,14 @@ export function explainIngress(
       : explainGateway(model, request, gatewayTrace)
   // If the simulated controller does not serve the host, another Ingress class or Gateway may.
   const otherDiagnosis = gatewayTrace === undefined ? explainOtherController(input, model, request, options) : undefined
+  const parts = { trace, request, model, simulation, otherDiagnosis }
   if (otherDiagnosis !== undefined) {
     const steps = otherDiagnosis.hops.map(({ stage, what, objects }) => ({ where: stage, what, origin: objects }))
     const what = `${otherDiagnosis.verdict} ${otherDiagnosis.summary}`
     return {
-      trace,
+      ...parts,
+      hints: [],
+      caveat: '',
       explanation: { where: explanation.where, what, steps },
       problems: input.problems,
       notes: [...client.notes, ...otherDiagnosis.notes],
@@ -95,16 +121,17 @@ export function explainIngress(
   const lacksService = target !== undefined && target.backend.service === undefined
   const isServiceMissing = !input.isCluster && decision.kind === 'no-endpoints' && lacksService
   const caveat = isServiceMissing ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
-  const steps = [
-    ...(explanation.steps ?? []),
+  const hints = [
     ...explainServiceUnavailable(createExplainContext({ ...input, snapshot }, {}), decision),
     ...runtimeWarnings(snapshot, model, trace, gatewayTrace),
     ...unservedHostHints(snapshot, translation, request.host),
     ...routeHints(snapshot, model, request, gatewayTrace),
   ]
   return {
-    trace,
-    explanation: { ...explanation, what: explanation.what + caveat, steps },
+    ...parts,
+    hints,
+    caveat,
+    explanation: { ...explanation, what: explanation.what + caveat, steps: [...(explanation.steps ?? []), ...hints] },
     problems: [...input.problems, ...problems, ...predictSnippetFaults(snapshot, translation)],
     notes: client.notes,
   }

@@ -1,7 +1,15 @@
 // The public `explainProxy` function, behind `kubewire proxy explain`. It simulates the first packet of a connection
 // against rules generated from manifests, or against rules saved from a node.
 
-import { buildNftTable, buildRuleset, isNftRuleset, type Packet, type Trace } from '@kubewire/iptables-gen'
+import {
+  buildNftTable,
+  buildRuleset,
+  isNftRuleset,
+  type Packet,
+  type Ruleset,
+  type Trace,
+} from '@kubewire/iptables-gen'
+import type { Explanation } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
 import { readInstalledRules } from '../input/installed-rules.ts'
 import { nftOptionsOf, readInstalledTable, usesNftables } from '../input/nft-input.ts'
@@ -10,7 +18,7 @@ import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote, firstPortNote } from '../layers/connection-end.ts'
 import type { Explained } from './explained.ts'
 import { packetHints } from './hints/packet-hints.ts'
-import { networkPolicyHints } from './hints/policy-hints.ts'
+import { networkPolicyHints, type PolicyStep } from './hints/policy-hints.ts'
 import { buildPacket, nodeForPacket } from './packet-of.ts'
 import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
 import { traceNftOnNode } from './trace-nft-on-node.ts'
@@ -44,9 +52,30 @@ interface ResolvedConnection {
  * packet does not reach an endpoint, and whether a NetworkPolicy denies it.
  */
 export function explainProxy(source: Source, connection: Connection): Explained & { readonly trace: Trace } {
+  const { trace, explanation, problems, notes } = traceConnection(source, connection)
+  return { trace, explanation, problems, notes }
+}
+
+/** A packet's trace through one node's rules. */
+interface TracedRules extends Omit<Explained, 'notes'> {
+  readonly trace: Trace
+  /** The iptables rules, if they were generated from the objects. */
+  readonly ruleset?: Ruleset
+}
+
+/** The result of `explainProxy`, with the parts from which its explanation is built. */
+interface TracedConnection extends TracedRules, Explained {
+  readonly hints: readonly Explanation[]
+  /** The step of a NetworkPolicy that denies the packet, or may. */
+  readonly policyStep: PolicyStep | undefined
+}
+
+/** Does the work of `explainProxy`. */
+export function traceConnection(source: Source, connection: Connection): TracedConnection {
   const input = toInput(source)
   const { inputWithEnds, settings, packet, notes } = resolveConnection(input, connection)
-  const { trace, explanation, problems } = traceRules(inputWithEnds, { ...connection, ...settings }, packet)
+  const traced = traceRules(inputWithEnds, { ...connection, ...settings }, packet)
+  const { trace, explanation, problems } = traced
   const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
   const isDnat = accepted.some((outcome) => outcome.packet.isDnat)
   const alwaysReachesEndpoint = isDnat && accepted.length === trace.outcomes.length
@@ -62,7 +91,9 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   )
   const [firstPolicyStep] = policySteps
   return {
-    trace,
+    ...traced,
+    hints: failureHints,
+    policyStep: firstPolicyStep,
     explanation: {
       ...explanation,
       what:
@@ -114,11 +145,7 @@ function resolveConnection(input: Input, connection: Connection): ResolvedConnec
 /**
  * Traces the packet through the saved rules if there are any, and otherwise through rules generated from the manifests.
  */
-function traceRules(
-  input: Input,
-  connection: Connection,
-  packet: Packet,
-): Omit<Explained, 'notes'> & { readonly trace: Trace } {
+function traceRules(input: Input, connection: Connection, packet: Packet): TracedRules {
   const { rules } = connection
   const { family } = packet.destination
   const node = selectedNodeOf(input.snapshot, connection)
@@ -136,5 +163,5 @@ function traceRules(
   const traced = usesNftables(connection)
     ? traceNftOnNode({ table: buildNftTable(ports, options), assumptions: [] }, packet, node, connection)
     : traceIptablesOnNode({ value: ruleset, problems }, packet, node, connection)
-  return { ...traced, problems }
+  return { ...traced, ruleset, problems }
 }

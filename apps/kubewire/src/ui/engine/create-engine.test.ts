@@ -37,12 +37,6 @@ function document(extra: Partial<ClusterDocument> = {}): ClusterDocument {
     positions: [],
     today: '2030-01-01',
     flags: {
-      ingress: {
-        configmap: '',
-        'ingress-class': 'nginx',
-        'controller-class': 'k8s.io/ingress-nginx',
-        'watch-ingress-without-class': false,
-      },
       'cluster-cidr': [],
       'masquerade-all': false,
     },
@@ -67,7 +61,7 @@ describe('a question to the engine', () => {
     [
       'a name that is not there',
       { ...name, name: 'juice.shop.svc.cluster.local' },
-      'The name does not exist (NXDOMAIN)',
+      'The name does not exist (NXDOMAIN), unless the Service is defined outside these files',
       'bad',
       ['juice.shop.svc.cluster.local.', 'errors', 'loadbalance', 'cache', 'kubernetes', 'NXDOMAIN'],
     ],
@@ -183,7 +177,10 @@ describe('a question to the engine', () => {
       { ...url, url: 'shop.example.org' },
       'expected [METHOD] URL such as GET https://shop.example.org/, found "GET shop.example.org"',
     ],
-    [{ ...url, url: 'http://shop.example.org/', headers: ['nonsense'] }, `expected -H 'Name: value', found "nonsense"`],
+    [
+      { ...url, url: 'http://shop.example.org/', headers: ['nonsense'] },
+      `expected a header such as 'Name: value', found "nonsense"`,
+    ],
   ])('%j is refused in words', async (traceRequest, message) => {
     await expect(engine.trace(traceRequest)).rejects.toThrow(message)
   })
@@ -281,9 +278,9 @@ test.each([
     }),
   )
   const url = 'http://shop.example.org/tea'
-  const { verdictsByUrl } = await engine.surveyService({
+  const { marks } = await engine.surveyService({
     ref: { kind: 'Service', namespace: 'shop', name: 'tea' },
     entryPoints: [{ url }],
   })
-  expect(verdictsByUrl[url].verdict).toBe(verdict)
+  expect(marks[0].verdict).toBe(verdict)
 })

@@ -6,7 +6,6 @@
 
 import type { Input, RuleFinding } from '@kubewire/analysis'
 import {
-  createClusterDns,
   createServedPathLister,
   createServiceCallersLookup,
   gatewayRoutesOf,
@@ -14,6 +13,7 @@ import {
   podIndex,
   resolveCluster,
   resolveOtherGateways,
+  selectInput,
   servedRules,
   servedStreams,
 } from '@kubewire/analysis/internal'
@@ -23,23 +23,25 @@ import {
   type ObjectRef,
   type Problem,
   snapshotKinds,
-  snapshotOf,
   sortedObjects,
 } from '@kubewire/kube-model'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
-import { appliedObjects, assumedPods, manifestSnapshot } from '@kubewire/kube-model/infer'
-import { once } from '@kubewire/kube-model/internal'
+import { appliedObjects, assumedPods } from '@kubewire/kube-model/infer'
+import { messageOf, once } from '@kubewire/kube-model/internal'
 import type { ClusterDocument } from '../cluster-document.ts'
 import { createObjectIndex } from '../path/object-index.ts'
 import type { TraceResult } from '../path/path.ts'
 import { buildAddressPlaceholders, withAddressPlaceholders } from './assumed-addresses.ts'
-import type { EngineContext } from './engine-context.ts'
+import { inputOfDocument } from './document-input.ts'
+import type { EngineContext, FindPosition } from './engine-context.ts'
 import type { ServedRoutes } from './entry-points.ts'
+import { explainOptionsOf } from './explain-arguments.ts'
+import { rewordAdvice, withPageAdvice } from './page-advice.ts'
 import { daemonProblems, uniqueProblems } from './problems.ts'
 import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
 import { type ServiceSurvey, surveyService } from './survey-service.ts'
 import { printClient, type TraceRequest } from './trace-request.ts'
-import { explainOptionsOf, simulateExternalClient, trace } from './traces.ts'
+import { trace } from './traces.ts'
 
 /** The operations that the page can request. */
 export interface Engine {
@@ -60,65 +62,49 @@ export interface Engine {
 }
 
 /** Creates the engine for one version of the input. */
-export function createEngine(document: ClusterDocument): Engine {
-  const { objects, flags, isCluster } = document
-  const { snapshot, problems: assumptions } = document.isCluster
-    ? { snapshot: snapshotOf(objects), problems: [] }
-    : manifestSnapshot(objects)
-  // `objects` has the kinds that the DNS, proxy and ingress simulators read. `document.others` has the rest, such as
-  // workloads and policies.
-  const input: Input = {
-    objects: [...objects, ...document.others],
-    snapshot,
-    isCluster,
-    problems: document.problems,
-    positions: new Map(),
-    skipped: document.skipped ?? [],
-    podCidrs: flags['cluster-cidr'],
-    ...(document.partial ? { partial: document.partial } : {}),
-  }
+export function createEngine(document: ClusterDocument, findPosition: FindPosition = async () => undefined): Engine {
+  const { objects, flags, isCluster, selection } = document
+  const wholeInput = inputOfDocument(document)
+  const input = selection ? selectInput(wholeInput, selection) : wholeInput
+  const { snapshot } = input
   // Omit the problems that are also lint findings, so that the page does not list them twice.
-  const inputProblems = [...document.problems.filter((problem) => !isReportedByLint(problem)), ...assumptions]
+  const inputProblems = input.problems.filter((problem) => !isReportedByLint(problem))
   const cluster = resolveCluster(input, explainOptionsOf(document))
-  const context: EngineContext = {
-    document,
-    input,
-    objectIndex: once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects)))),
-    dns: once(() => createClusterDns(snapshot, cluster.dns().corefile)),
-    ingressTranslation: once(() => cluster.controller().translation),
-    rulesetCache: new Map(),
-  }
+  const objectIndex = once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects))))
+  const context: EngineContext = { document, input, wholeInput, objectIndex, findPosition }
   const ingressPaths = sortedObjects(snapshot.ingresses).flatMap(createServedPathLister(input, flags.ingressOptions))
   const clients = podIndex(input.objects).all.map(({ ref }) => printClient(ref))
   // Maps each IP address that was invented for the simulation to a placeholder such as `‹IP of shop/tea›`.
   // `withAddressPlaceholders` substitutes the placeholders, so that the page never shows an invented address.
-  const addressPlaceholders = isCluster ? new Map<string, string>() : buildAddressPlaceholders(input.objects, snapshot)
+  const addressPlaceholders = isCluster
+    ? new Map<string, string>()
+    : buildAddressPlaceholders(wholeInput.objects, wholeInput.snapshot)
+  const forPage = <T>(value: T): T => withAddressPlaceholders(withPageAdvice(value), addressPlaceholders)
   const callersOf = once(() => createServiceCallersLookup(input))
-  const routes = { ingressPaths, ...gatewayRoutes(context) }
+  const routes = { ingressPaths, ...gatewayRoutes(snapshot, cluster) }
   return {
     summary: { clients: [...new Set(clients)], ...summarizeCluster(document, snapshot, addressPlaceholders, routes) },
-    trace: async (traceRequest) => withAddressPlaceholders(await trace(context, traceRequest), addressPlaceholders),
-    surveyService: async (service) => {
-      const callers = callersOf()(service.ref)
-      const survey = await surveyService(service, callers, (to) => simulateExternalClient(context, to))
-      return withAddressPlaceholders(survey, addressPlaceholders)
-    },
-    problems: () => uniqueProblems([...inputProblems, ...daemonProblems(context)]),
+    trace: (traceRequest) =>
+      trace(context, traceRequest).then(forPage, (cause) => {
+        throw new Error(rewordAdvice(messageOf(cause)), { cause })
+      }),
+    surveyService: async (service) => forPage(await surveyService(context, service, callersOf()(service.ref))),
+    problems: () => uniqueProblems([...inputProblems, ...daemonProblems(context, cluster)]),
     findings: () => document.findings ?? [],
     findObject: (ref) => {
-      const found = findInputObject(input, ref)
+      const found = findInputObject(wholeInput, ref)
       return found && withAddressPlaceholders(found, addressPlaceholders)
     },
   }
 }
 
 /** Returns the HTTP rules and the TCP/UDP/TLS ports of all Gateways, including those of other controllers. */
-function gatewayRoutes({
-  input: { snapshot },
-  ingressTranslation,
-}: EngineContext): Pick<ServedRoutes, 'rules' | 'streams'> {
+function gatewayRoutes(
+  snapshot: GatewaySnapshot,
+  cluster: ReturnType<typeof resolveCluster>,
+): Pick<ServedRoutes, 'rules' | 'streams'> {
   if (gatewayRoutesOf(snapshot).length === 0) return { rules: [], streams: [] }
-  const { value: model } = ingressTranslation()
+  const { value: model } = cluster.controller().translation
   // A "resolution" lists Gateways with the routes attached to their listeners.
   const ownResolution = model.gateway?.resolution
   // A placeholder represents a Gateway that a route names, but that is not in the input.

@@ -10,7 +10,7 @@ import type { TraceRequest } from './trace-request.ts'
 /** A message from the page to the worker. */
 export type EngineRequest =
   /** Fetches the input from the server and creates a new analysis engine for it. */
-  | { readonly kind: 'load' }
+  | { readonly kind: 'load'; readonly token: string }
   /**
    * Traces a DNS query, connection or HTTP request through the cluster. The reply is `answered`, or `refused` if the
    * trace throws. It repeats the `sequenceNumber`, so that the page can discard outdated replies.
@@ -29,7 +29,9 @@ export type EngineReply =
    * Service.
    */
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
-  /** Reports an error in the worker, other than that of a trace. */
+  /** The input could not be loaded, so what the page shows may be outdated. */
+  | { readonly kind: 'lost'; readonly message: string }
+  /** Reports another error in the worker, except that of a trace. */
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly result: TraceResult }
   | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }

@@ -9,7 +9,8 @@ import {
   type ServedRule,
   type ServedStream,
 } from '@kubewire/analysis/internal'
-import { groupBy, keyOf, type Service } from '@kubewire/kube-model'
+import { regexExample } from '@kubewire/analysis/internal/ui'
+import { groupBy, type Ingress, joinHostPort, keyOf, type Service } from '@kubewire/kube-model'
 import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 
 /**
@@ -22,7 +23,12 @@ export interface MapEntryPoint {
    * a route, or `svc/NAMESPACE/NAME:PORT` for the Service's own port.
    */
   readonly url: string
-  /** The first part of its label: a host name, `''` for any host, an external IP, or a text such as `node port`. */
+  /** The method and headers that a request needs to take it, such as a canary's header. */
+  readonly method?: string | undefined
+  readonly headers?: readonly string[]
+  /** Which entry point a `svc/…` destination stands for. */
+  readonly via?: 'loadBalancer' | 'nodePort'
+  /** The first part of its label: a host name, `''` for any host, an external IP, or a text such as `node port 30080`. */
   readonly host: string
   /** The rest of its label: the path, or for a stream a text such as `:5432 TCP`. */
   readonly path: string
@@ -67,35 +73,53 @@ export function entryPointsByService(
   return byService
 }
 
-/** Keeps one entry point per host and path, preferring HTTPS, because several listeners may serve the same path. */
+/** Keeps one entry point per host, path and condition, preferring HTTPS, because several listeners may serve the same path. */
 function distinctEntryPoints(entryPoints: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
-  return [...groupBy(entryPoints, ({ host, path }) => host + path).values()].flatMap(
-    (group) => group.find(({ url }) => url.startsWith('https:')) ?? group.slice(0, 1),
-  )
+  return [
+    ...groupBy(entryPoints, ({ host, path, method, headers }) => [host, path, method, headers].join(' ')).values(),
+  ].flatMap((group) => group.find(({ url }) => url.startsWith('https:')) ?? group.slice(0, 1))
 }
 
-/** Returns the entry points that the Service's own spec creates: its load balancer, node ports or external IPs. */
-export function serviceEntryPoints(service: Service): readonly MapEntryPoint[] {
-  const { ports = [] } = service.spec ?? {}
-  const host = exposureLabel(service)
-  if (host === undefined) return []
-  return ports.map(({ port, protocol = 'TCP' }) => {
-    const name = protocol === 'TCP' ? String(port) : `${port}/${protocol.toLowerCase()}`
-    return { url: `svc/${keyOf(service)}:${name}`, host, path: ` → ${name}`, isCanary: false, isStream: true }
+/**
+ * Returns the entry points that the Service's own spec creates: its load balancer, node ports and external IPs.
+ *
+ * @param written - the Service as the input has it, without assumed node ports
+ */
+export function serviceEntryPoints(service: Service, written: Service | undefined): readonly MapEntryPoint[] {
+  const balancer = hasInternalLoadBalancer(service) ? 'internal load balancer' : 'load balancer'
+  return (service.spec?.ports ?? []).flatMap((servicePort, at) => {
+    const { port, protocol = 'TCP' } = servicePort
+    const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
+    const common = { path: ` → ${port}${suffix}`, isCanary: false, isStream: true }
+    const nodePort = `node port ${written?.spec?.ports?.[at]?.nodePort || ''}`.trim()
+    return listServiceEntryPoints(service, servicePort).map((entryPoint): MapEntryPoint => {
+      if (entryPoint.kind === 'externalIP')
+        return { ...common, url: joinHostPort(entryPoint.address, port) + suffix, host: entryPoint.address }
+      const via = entryPoint.kind
+      return {
+        ...common,
+        url: `svc/${keyOf(service)}:${port}${suffix}`,
+        via,
+        host: via === 'nodePort' ? nodePort : balancer,
+      }
+    })
   })
-}
-
-function exposureLabel(service: Service): string | undefined {
-  const [first] = listServiceEntryPoints(service)
-  if (first?.kind === 'loadBalancer')
-    return hasInternalLoadBalancer(service) ? 'internal load balancer' : 'load balancer'
-  return first?.kind === 'nodePort' ? 'node port' : first?.address
 }
 
 function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEntryPoint {
   const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
   const url = `${isSecured ? 'https' : 'http'}://${sampleHost(host)}${path.startsWith('/') ? literalPrefixOf(path) : '/'}`
-  return { url, host, path, isCanary }
+  return { url, headers: isCanary ? canaryHeaders(ingress) : [], host, path, isCanary }
+}
+
+/** Returns the header or cookie that selects a canary. A canary with only a weight has none. */
+function canaryHeaders({ metadata }: Ingress): readonly string[] {
+  const annotations = Object.entries(metadata?.annotations ?? {})
+  const [header, value, pattern, cookie] = ['header', 'header-value', 'header-pattern', 'cookie'].map(
+    (name) => annotations.find(([key]) => key.endsWith(`/canary-by-${name}`))?.[1],
+  )
+  if (header) return [`${header}: ${value || (pattern ? regexExample(pattern) : 'always')}`]
+  return cookie ? [`Cookie: ${cookie}=always`] : []
 }
 
 /** Returns a concrete host that matches a host, a wildcard, or `''` for any host. */
@@ -127,7 +151,10 @@ function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule):
     .map(({ name, value }, at) => `${at === 0 ? '?' : '&'}${new URLSearchParams({ [name]: value })}`)
     .join('')
   const url = `${object.protocol.toLowerCase()}://${sampleHost(host)}${port}${start}${query}`
-  return { url, host, path: path + query, isCanary: false }
+  const headers = match.headers.map(
+    ({ name, type, value }) => `${name}: ${type === 'RegularExpression' ? regexExample(value) : value}`,
+  )
+  return { url, method: match.method, headers, host, path: path + query, isCanary: false }
 }
 
 function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream): MapEntryPoint {

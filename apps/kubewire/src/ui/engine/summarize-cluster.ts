@@ -1,17 +1,20 @@
 // Builds the summary from which the web UI draws its map of Services and offers autocompletion. The input, a live
 // cluster or manifest files, stays in a Web Worker. The worker sends the page only this much smaller summary.
 
-import { describeSkipped } from '@kubewire/analysis/internal'
+import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
   compareText,
   type EndpointSlice,
+  groupBy,
   keyOf,
   type ObjectRef,
+  printProblem,
   refOf,
   type Service,
   serviceNameLabel,
   sortedObjects,
+  withDefaultNamespace,
 } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import type { ClusterDocument } from '../cluster-document.ts'
@@ -54,8 +57,7 @@ export interface ClusterSummary {
   /** Why the input could not be read, if that failed. */
   readonly loadError: string | undefined
   /**
-   * Describes the input that was not rendered or read, and is therefore missing from the map. There is one line per
-   * reason.
+   * Describes the input that was not rendered or read, and is therefore missing from every view.
    */
   readonly skippedInputLines: readonly string[]
   readonly counts: readonly (readonly [kind: string, count: number])[]
@@ -82,9 +84,18 @@ export function summarizeCluster(
 ): ClusterSummary {
   const entryPoints = entryPointsByService(snapshot, routes)
   const slices = slicesByService(snapshot)
+  const written = new Map(
+    document.objects
+      .filter(({ kind }) => kind === 'Service')
+      .map((one) => [keyOf(withDefaultNamespace(one)), one as Service]),
+  )
   const services = sortedObjects(snapshot.services).map((service) => {
     const key = keyOf(service)
-    const mapped = toMapService(service, entryPoints.get(key) ?? [], slices.get(key) ?? [])
+    const mapped = toMapService(
+      service,
+      [...(entryPoints.get(key) ?? []), ...serviceEntryPoints(service, written.get(key))],
+      slices.get(key) ?? [],
+    )
     return withoutAssumedAddresses(mapped, document, addressPlaceholders)
   })
   const missing = missingServices(document, snapshot, entryPoints)
@@ -92,13 +103,11 @@ export function summarizeCluster(
     (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
   )
 
-  const skippedManifests = (document.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')
-  const maxNamesPerLine = 1
   return {
     inputName: document.source,
     generation: document.generation,
     loadError: document.failure,
-    skippedInputLines: describeSkipped(skippedManifests, maxNamesPerLine),
+    skippedInputLines: describeMissingInput(document),
     counts: objectCounts(document, snapshot, allServices),
     services: allServices,
     nodes: sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? ''),
@@ -106,6 +115,21 @@ export function summarizeCluster(
       .filter(({ status }) => status?.podIP !== undefined)
       .map((pod) => keyOf(pod)),
   }
+}
+
+/** The most files that are named as unreadable, and as skipped for one reason. */
+const maxNamedFiles = 3
+
+function describeMissingInput({ problems, skipped = [] }: ClusterDocument): readonly string[] {
+  // The first error of each file, because the others are often its consequences.
+  const errors = problems.filter((problem) => isUnreadableInput(problem) && problem.severity === 'error')
+  const files = [...groupBy(errors, ({ position }) => position?.file).values()].flatMap((group) => group.slice(0, 1))
+  const skippedManifests = skipped.filter(({ reason }) => reason !== 'not-manifest')
+  return [
+    ...files.slice(0, maxNamedFiles).map(printProblem),
+    ...(files.length > maxNamedFiles ? [`${files.length - maxNamedFiles} more files with errors; see Findings`] : []),
+    ...describeSkipped(skippedManifests, maxNamedFiles),
+  ]
 }
 
 /** Omits a made-up cluster IP. For manifests, also omits the endpoints, unless one has an address that they state. */
@@ -169,7 +193,7 @@ function toMapService(
       ({ name, port, protocol = 'TCP' }) => `${name === undefined ? '' : `${name} `}${port}/${protocol}`,
     ),
     firstPort: ports[0]?.port,
-    entryPoints: [...entryPoints, ...serviceEntryPoints(service)],
+    entryPoints,
     endpoints: endpointsOf(slices),
   }
 }

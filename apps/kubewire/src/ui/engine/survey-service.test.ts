@@ -43,7 +43,7 @@ const document = {
   problems: [],
   positions: [],
   today: '2030-01-01',
-  flags: { ingress: {}, 'cluster-cidr': [], 'masquerade-all': false },
+  flags: { 'cluster-cidr': [], 'masquerade-all': false },
 }
 const engine = createEngine(document)
 const serviceNamed = (name) => engine.summary.services.find(({ ref }) => ref.name === name)
@@ -54,8 +54,8 @@ it.each([
   ['a route to a Service that is not in the files', 'wiki', 'unknown'],
   ['a load balancer that a policy closes', 'db', 'fails'],
 ])('the map marks %s', async (_, name, verdict) => {
-  const { verdictsByUrl } = await engine.surveyService(serviceNamed(name))
-  expect(Object.values(verdictsByUrl).map((one) => one.verdict)).toEqual([verdict])
+  const { marks } = await engine.surveyService(serviceNamed(name))
+  expect(marks.map((one) => one.verdict)).toEqual([verdict])
 })
 
 it('lists no path that another rule takes', () => {
@@ -63,11 +63,11 @@ it('lists no path that another rule takes', () => {
 })
 
 it('does not call a way working if its URL reaches another Service', async () => {
-  const { verdictsByUrl } = await engine.surveyService({
+  const { marks } = await engine.surveyService({
     ...serviceNamed('old'),
     entryPoints: serviceNamed('web').entryPoints,
   })
-  expect(Object.values(verdictsByUrl)).toMatchObject([{ verdict: 'unknown' }])
+  expect(marks).toMatchObject([{ verdict: 'unknown' }])
 })
 
 it('shows no address or readiness that the files do not state', async () => {

@@ -1,11 +1,14 @@
-// Builds the "survey" of a Service for the web UI's map. It combines the Pods that may call the Service, which the
-// caller supplies, with a verdict for each entry point, that is, each URL at which external clients can reach it.
-// Each verdict comes from the simulation of `kubewire explain`, so it agrees with the trace that a click on it opens.
+// Builds the "survey" of a Service for the web UI's map: the Pods that may call it, and a verdict for each entry point
+// from outside. A verdict is that of `kubewire explain` for the trace that a click on the entry point opens.
 
 import type { Diagnosis } from '@kubewire/analysis'
-import type { ServiceCallers } from '@kubewire/analysis/internal'
-import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import { explainAuth, explainVerdict, parseConnectionTarget, type ServiceCallers } from '@kubewire/analysis/internal'
+import { keyOf } from '@kubewire/kube-model'
+import { messageOf } from '@kubewire/kube-model/internal'
+import type { EngineContext } from './engine-context.ts'
+import { explainArgumentsOf } from './explain-arguments.ts'
 import type { MapService } from './summarize-cluster.ts'
+import { type ExplainTraceRequest, entryPointTrace } from './trace-request.ts'
 
 /**
  * The result of a simulated connection to an entry point, such as `reaches`, `fails` or `unknown`. `login` means that
@@ -13,46 +16,62 @@ import type { MapService } from './summarize-cluster.ts'
  */
 export type EntryPointVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
 
+/** The mark of an entry point on the map. */
+export interface EntryPointMark {
+  readonly verdict: EntryPointVerdict
+  readonly summary: string
+  /** Why the mark differs from the verdict of `explain`, if it does. */
+  readonly reason?: string
+}
+
 /** The callers of a Service, and the verdicts for its entry points from outside. */
 export interface ServiceSurvey extends ServiceCallers {
-  /** The verdicts by the entry point's URL. */
-  readonly verdictsByUrl: { readonly [url: string]: { readonly verdict: EntryPointVerdict; readonly summary: string } }
+  /** In the order of the Service's entry points. */
+  readonly marks: readonly EntryPointMark[]
 }
 
-/** The verdict for one entry point, with the backends that it reaches. */
-export type EntryPointResult = ServiceSurvey['verdictsByUrl'][string] & Pick<Diagnosis, 'backends'>
-
-/**
- * Returns the survey of one Service.
- *
- * @param explain - simulates a connection from the internet to a URL. If it rejects, the verdict is `unknown`.
- */
+/** Returns the survey of one Service. An entry point that cannot be explained has the verdict `unknown`. */
 export async function surveyService(
+  context: EngineContext,
   { ref, entryPoints }: MapService,
   callers: ServiceCallers,
-  explain: (to: string) => Promise<EntryPointResult>,
 ): Promise<ServiceSurvey> {
-  const verdictsByUrl: Record<string, ServiceSurvey['verdictsByUrl'][string]> = {}
-  for (const to of new Set(entryPoints.map(({ url }) => url))) {
-    verdictsByUrl[to] = await explain(to).then(
-      (diagnosis) => verdictFor(ref, diagnosis),
-      (error: Error) => ({ verdict: 'unknown', summary: error.message }),
-    )
+  const marks: EntryPointMark[] = []
+  for (const entryPoint of entryPoints) {
+    const request = entryPointTrace(ref, entryPoint)
+    try {
+      const diagnosis = await explainVerdict(context.wholeInput, ...explainArgumentsOf(context.document, request))
+      marks.push(markEntryPoint(context, request, diagnosis))
+    } catch (error) {
+      marks.push({ verdict: 'unknown', summary: messageOf(error) })
+    }
   }
-  return { ...callers, verdictsByUrl }
+  return { ...callers, marks }
 }
 
 /**
- * Downgrades `reaches` to `unknown` if `service` is not among the backends that the URL reaches. That happens when
- * another routing rule takes precedence, or this Service's rule matches only requests with a certain header.
+ * Derives the mark from the diagnosis of the entry point's trace. `reaches` becomes `unknown` if the request does not
+ * arrive at the Service, as after a redirect. `unknown` becomes `login` or `restricted` if a protection is the reason.
  */
-function verdictFor(
-  service: ObjectRef,
-  { verdict, summary, backends = [] }: EntryPointResult,
-): ServiceSurvey['verdictsByUrl'][string] {
-  const isReached = backends.some(
-    (backend) => backend.service !== undefined && printRef(backend.service) === printRef(service),
-  )
-  if (verdict !== 'reaches' || isReached) return { verdict, summary }
-  return { verdict: 'unknown', summary: `${summary}, which is not ${printRef(service)}` }
+export function markEntryPoint(
+  { document, wholeInput }: EngineContext,
+  request: ExplainTraceRequest,
+  { verdict, summary, hops, backends = [] }: Diagnosis,
+): EntryPointMark {
+  if (
+    verdict === 'reaches' &&
+    !backends.some(({ service }) => service && keyOf({ metadata: service }) === request.service)
+  ) {
+    const reason = `this request does not arrive at Service ${request.service}, and it is not known whether another does`
+    return { verdict: 'unknown', summary: `${summary}, which is not Service ${request.service}`, reason }
+  }
+  if (verdict !== 'unknown') return { verdict, summary }
+  const [question, options] = explainArgumentsOf(document, request)
+  // Authentication applies only if the destination is an HTTP request.
+  const auth = parseConnectionTarget(question).request ? explainAuth(wholeInput, question, options) : undefined
+  if (auth?.authentication === 'required')
+    return { verdict: 'login', summary: auth.diagnosis.summary, reason: 'a client needs a login' }
+  return hops.some(({ ranges }) => ranges !== undefined)
+    ? { verdict: 'restricted', summary, reason: "the client's address decides" }
+    : { verdict, summary }
 }

@@ -2,6 +2,7 @@
 // step by step, what the cluster would do with a DNS query, a packet or a request.
 
 import type { ObjectRef } from '@kubewire/kube-model'
+import type { MapEntryPoint } from './entry-points.ts'
 
 /** A DNS query to trace. */
 export interface DnsTraceRequest {
@@ -42,12 +43,25 @@ export interface ExplainTraceRequest {
   readonly from: string
   /** `[METHOD] URL` or `HOST:PORT`. */
   readonly to: string
+  /** Each in the form `Name: value`. */
+  readonly headers?: readonly string[]
+  /** For an entry point on the map: `NAMESPACE/NAME` of the Service that it should reach. */
+  readonly service?: string
+  /** For an entry point on the map: which of the Service's own it is, if `to` does not say. */
+  readonly via?: 'loadBalancer' | 'nodePort'
 }
 
 /** Any trace that the user can request. */
 export type TraceRequest = ExplainTraceRequest | DnsTraceRequest | PacketTraceRequest | HttpTraceRequest
 
 export type TraceKind = TraceRequest['kind']
+
+/** Returns the trace that explains an entry point of a Service, from a client on the internet. */
+export function entryPointTrace({ namespace, name }: ObjectRef, entryPoint: MapEntryPoint): ExplainTraceRequest {
+  const { url, method, headers = [], via } = entryPoint
+  const to = method === undefined ? url : `${method} ${url}`
+  return { kind: 'explain', from: '', to, headers, service: `${namespace}/${name}`, ...(via && { via }) }
+}
 
 /** Formats a Pod or workload for `ExplainTraceRequest.from`, such as `deploy/shop/web`. */
 export function printClient({ kind, namespace, name }: ObjectRef): string {

@@ -1,28 +1,9 @@
-// Runs the traces of the web UI, for create-engine.ts. A trace simulates a DNS query, a packet, an HTTP request or a
-// whole connection. A `build…Result` function then turns the simulator's result into a diagram, a headline and steps.
+// Runs the traces of the web UI. Each calls the code of a command: `explain`, `dns explain`, `proxy explain` or
+// `ingress explain`. A `build…Result` function then turns its result into a diagram and a headline.
 
-import { explain } from '@kubewire/analysis'
-import { ArgumentError } from '@kubewire/analysis/errors'
-import {
-  buildPacket,
-  type EngineOptions,
-  explainAuth,
-  explainOtherController,
-  explainVerdict,
-  localAddresses,
-  nodeForPacket,
-  parseConnectionTarget,
-  parseRequestArguments,
-  plainDnsListener,
-  proxyOptionsOf,
-  resolveClientOrDestination,
-  routeHints,
-  selectedNodeOf,
-  simulateLookup,
-} from '@kubewire/analysis/internal'
-import { buildRuleset, simulatePacket } from '@kubewire/iptables-gen'
-import { simulateController } from '@kubewire/nginx-gen/internal'
-import type { ClusterDocument } from '../cluster-document.ts'
+import { type Diagnosis, type Explained, explain } from '@kubewire/analysis'
+import { traceConnection, traceLookup, traceRequest } from '@kubewire/analysis/internal/ui'
+import { type Explanation, printRef } from '@kubewire/kube-model'
 import { buildPacketResult } from '../path/connection-path.ts'
 import { buildGatewayResult } from '../path/gateway-result.ts'
 import { buildEndToEndResult } from '../path/hop-path.ts'
@@ -30,7 +11,8 @@ import { buildDnsResult } from '../path/name-path.ts'
 import type { TraceResult } from '../path/path.ts'
 import { buildIngressResult } from '../path/url-path.ts'
 import { type EngineContext, proxySettingsOf } from './engine-context.ts'
-import type { EntryPointResult } from './survey-service.ts'
+import { explainArgumentsOf } from './explain-arguments.ts'
+import { markEntryPoint } from './survey-service.ts'
 import type {
   DnsTraceRequest,
   ExplainTraceRequest,
@@ -40,108 +22,93 @@ import type {
 } from './trace-request.ts'
 
 /** Rejects if the request is malformed or names something that is not in the input. */
-export async function trace(context: EngineContext, traceRequest: TraceRequest): Promise<TraceResult> {
-  switch (traceRequest.kind) {
+export async function trace(context: EngineContext, request: TraceRequest): Promise<TraceResult> {
+  switch (request.kind) {
     case 'explain':
-      return traceEndToEnd(context, traceRequest)
+      return traceEndToEnd(context, request)
     case 'name':
-      return traceDnsQuery(context, traceRequest)
+      return traceDnsQuery(context, request)
     case 'connection':
-      return tracePacket(context, traceRequest)
+      return tracePacket(context, request)
     case 'url':
-      return traceHttpRequest(context, traceRequest)
+      return traceHttpRequest(context, request)
   }
 }
 
-/** Follows a connection through every layer, as `kubewire explain` does. */
-async function traceEndToEnd(
-  { document, input }: EngineContext,
-  { from, to }: ExplainTraceRequest,
-): Promise<TraceResult> {
-  // `to` is `[METHOD] DESTINATION`, so the destination is the last word.
-  const [destination = '', method = 'GET'] = to.split(/\s+/).reverse()
-  const diagnosis = await explain(input, { from, to: destination, method }, explainOptionsOf(document))
-  return buildEndToEndResult(from, to, diagnosis)
+const entryPointNames = { loadBalancer: 'load balancer', nodePort: 'node port' } as const
+
+async function traceEndToEnd(context: EngineContext, request: ExplainTraceRequest): Promise<TraceResult> {
+  const { from, to, via, service } = request
+  const diagnosis = await explain(context.wholeInput, ...explainArgumentsOf(context.document, request))
+  const destination = via === undefined ? to : `the ${entryPointNames[via]} of ${to}`
+  const result = buildEndToEndResult(from, destination, await withCausePosition(context, diagnosis))
+  const { reason } = service === undefined ? {} : markEntryPoint(context, request, diagnosis)
+  if (reason === undefined) return result
+  const remarks = [`Its mark on the map: ${reason}`, ...result.remarks]
+  if (diagnosis.verdict !== 'reaches') return { ...result, remarks }
+  const headline = `Does not reach Service ${service}: ${diagnosis.hops.at(-1)?.what}`
+  return { ...result, headline, tone: 'plain', remarks, assumptions: [] }
 }
 
-export function explainOptionsOf({ flags, isComplete = false }: ClusterDocument): EngineOptions {
-  return { isComplete, ingress: flags.ingressOptions ?? {}, corefile: flags.corefile, syntax: 'command' }
+async function withCausePosition({ findPosition }: EngineContext, diagnosis: Diagnosis): Promise<Diagnosis> {
+  const { cause } = diagnosis
+  const position = cause?.object && (await findPosition(printRef(cause.object), cause.field))
+  return cause && position ? { ...diagnosis, cause: { ...cause, position } } : diagnosis
 }
 
 async function traceDnsQuery(
-  { input, dns, objectIndex }: EngineContext,
-  traceRequest: DnsTraceRequest,
+  { document: { flags, namespace = '' }, input, objectIndex }: EngineContext,
+  request: DnsTraceRequest,
 ): Promise<TraceResult> {
-  const listener = plainDnsListener(dns().server)
-  const client = resolveClientOrDestination(traceRequest.client, input)
-  const lookup = await simulateLookup(listener, client.snapshot, { ...traceRequest, client: client.expandedText })
-  if (lookup.attempts.length === 0)
-    throw new ArgumentError(`this Pod does not use the cluster DNS (${lookup.notes.join('; ')})`)
-  return buildDnsResult(listener, traceRequest.type, lookup, objectIndex())
+  const traced = await traceLookup(input, { ...request, namespace, corefile: flags.corefile })
+  return withCommandResult(buildDnsResult(traced.listener, request.type, traced.lookupResult, objectIndex()), traced)
 }
 
-function tracePacket(context: EngineContext, traceRequest: PacketTraceRequest): TraceResult {
-  const { document, input, objectIndex, rulesetCache } = context
-  const { objects, flags } = document
-  const { snapshot } = input
-  // Either end may name a workload. Resolving it gives the name of a Pod (`expandedText`), and a snapshot in which that
-  // Pod exists. The snapshots are chained, so `to.snapshot` has the Pods of both ends.
-  const from = resolveClientOrDestination(traceRequest.from, input)
-  const to = resolveClientOrDestination(traceRequest.to, { objects, snapshot: from.snapshot })
-  const resolvedRequest = { ...traceRequest, from: from.expandedText, to: to.expandedText }
-  const nodeName = traceRequest.node || nodeForPacket(resolvedRequest, to.snapshot)
-  const settings = proxySettingsOf(flags, nodeName)
-  const node = selectedNodeOf(snapshot, settings)
-  const packet = buildPacket(resolvedRequest, to.snapshot, node)
-  const { family } = packet.destination
-  const key = `${family} ${nodeName}`
-  const ruleset = rulesetCache.get(key) ?? buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, family)).ruleset
-  rulesetCache.set(key, ruleset)
-  return buildPacketResult(
-    ruleset,
-    simulatePacket(ruleset, packet, { localAddresses: localAddresses(node) }),
-    objectIndex(),
-  )
-}
-
-function traceHttpRequest(
-  { document, input, ingressTranslation, objectIndex }: EngineContext,
-  traceRequest: HttpTraceRequest,
+function tracePacket(
+  { document: { flags, namespace = '' }, input, objectIndex }: EngineContext,
+  request: PacketTraceRequest,
 ): TraceResult {
-  // The client is 192.0.2.99, a documentation address that represents the internet.
-  const request = parseRequestArguments([traceRequest.method, traceRequest.url], traceRequest.headers, '192.0.2.99')
-  const { value: model } = ingressTranslation()
-  // `gatewayTrace` is set if a Gateway of this controller handles the request. Otherwise either another controller
-  // does, or this controller's Ingresses do. `branches` has one outcome for each weighted backend of a Gateway route,
-  // and exactly one for an Ingress.
-  const { gatewayTrace, branches } = simulateController(model, request)
-  if (gatewayTrace === undefined) {
-    const diagnosis = explainOtherController(input, model, request, document.flags.ingressOptions)
-    const fromInternet = ''
-    if (diagnosis !== undefined) return buildEndToEndResult(fromInternet, traceRequest.url, diagnosis)
+  const traced = traceConnection(input, { ...request, namespace, ...proxySettingsOf(flags, request.node) })
+  const { ruleset, policyStep } = traced
+  if (ruleset === undefined) throw new Error('the trace has no generated rules')
+  const result = withCommandResult(buildPacketResult(ruleset, traced.trace, objectIndex()), traced)
+  if (policyStep === undefined) return result
+  return {
+    ...result,
+    headline: policyStep.what.replace(/^./, (first) => first.toUpperCase()),
+    tone: policyStep.where === 'denied' || result.tone === 'bad' ? 'bad' : 'plain',
+    remarks: [`By the Service rules alone: ${result.headline}`, ...result.remarks],
   }
+}
+
+async function traceHttpRequest(context: EngineContext, httpRequest: HttpTraceRequest): Promise<TraceResult> {
+  const { document, input, objectIndex } = context
+  const traced = traceRequest(input, httpRequest, document.flags.ingressOptions)
+  const { model, request, otherDiagnosis, explanation } = traced
+  if (otherDiagnosis !== undefined) {
+    const fromInternet = ''
+    const diagnosis = await withCausePosition(context, otherDiagnosis)
+    return { ...buildEndToEndResult(fromInternet, httpRequest.url, diagnosis), explanation }
+  }
+  // `branches` has one outcome for each weighted backend of a Gateway route, and exactly one for an Ingress.
+  const { gatewayTrace, branches } = traced.simulation
   const result =
     gatewayTrace === undefined
       ? buildIngressResult(model, request, branches[0], objectIndex())
       : buildGatewayResult(model, request, gatewayTrace, branches, objectIndex())
-  const hints = routeHints(input.snapshot, model, request, gatewayTrace).map(({ what }) => what)
-  return { ...result, remarks: [...hints, ...result.remarks] }
+  return withCommandResult(result, traced)
 }
 
-/**
- * Returns whether a client on the internet (`from: ''`) reaches `to`. The verdict `unknown` is replaced with `login` if
- * the route requires authentication, or with `restricted` if it admits only some source ranges.
- */
-export async function simulateExternalClient(
-  { document, input }: EngineContext,
-  to: string,
-): Promise<EntryPointResult> {
-  const options = explainOptionsOf(document)
-  const diagnosis = await explainVerdict(input, { from: '', to }, options)
-  if (diagnosis.verdict !== 'unknown') return diagnosis
-  // Authentication applies only if the destination is an HTTP request.
-  const auth = parseConnectionTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
-  if (auth?.authentication === 'required') return { ...auth.diagnosis, verdict: 'login' }
-  const isRestricted = diagnosis.hops.some(({ ranges }) => ranges !== undefined)
-  return isRestricted ? { ...diagnosis, verdict: 'restricted' } : diagnosis
+/** Adds what the command prints besides the simulator's result: its steps, caveat, hints and notes. */
+function withCommandResult(
+  result: Omit<TraceResult, 'explanation'>,
+  {
+    explanation,
+    caveat = '',
+    hints,
+    notes,
+  }: Explained & { readonly hints: readonly Explanation[]; readonly caveat?: string },
+): TraceResult {
+  const remarks = [...hints.map(({ what }) => what), ...result.remarks, ...notes]
+  return { ...result, headline: result.headline + caveat, remarks, explanation }
 }

@@ -64,6 +64,8 @@ export function createCombobox({
     } else if (event.key === 'Enter' && list.isOpen() && choice !== undefined) {
       event.preventDefault()
       accept(choice)
+    } else if (event.key === 'Enter') {
+      list.close()
     } else if (event.key === 'Escape' && list.isOpen()) {
       event.stopPropagation()
       list.close()

@@ -1,58 +1,58 @@
-// Long-polls the `kubewire ui` server for changes of its input (manifests or a cluster), so that the page can reload
-// that input. A failed poll is retried after two seconds.
+// Polls the `kubewire ui` server for the generation (version number) of its input. A long poll would hold one of the
+// six connections that a browser shares among all tabs.
+
+import type { TokenStore } from './token.ts'
+
+const pollMs = 500
+
+const stoppedMessage =
+  'kubewire ui does not respond. If it was stopped, start it again and open the URL that it prints.'
+const tokenMessage = 'Open the URL that kubewire ui printed, which has a token. This link then works in this browser.'
 
 /**
- * Polls forever. A generation is the version number of the input, which the server increments whenever it rereads it.
+ * Polls forever.
  *
- * @param shownGeneration - returns the generation that the page shows, or `undefined` before the first load
- * @param onChange - called when the server has a generation that is neither shown nor already reported
- * @param onConnectionState - called after each poll with whether it succeeded
+ * @param onChange - called at first, and whenever the server's input may differ from the one last reported
+ * @param onLost - called instead if the server does not respond or accepts no token, with what the user can do
  */
 export async function pollForChanges(
-  shownGeneration: () => number | undefined,
-  onChange: () => void,
-  onConnectionState: (isConnected: boolean) => void,
+  tokens: TokenStore,
+  onChange: (token: string) => void,
+  onLost: (message: string) => void,
 ): Promise<never> {
-  // The generation last shown or reported through `onChange`. Generations start at 1, so 0 means none.
-  let knownGeneration = 0
+  // A restarted server counts from 1 again, so a version includes the token.
+  let reported: string | undefined
+  let hasLoaded = false
   for (;;) {
-    knownGeneration = Math.max(knownGeneration, shownGeneration() ?? 0)
-    const serverGeneration = await pollServerGeneration(knownGeneration)
-    onConnectionState(serverGeneration !== undefined)
-    if (serverGeneration === undefined) {
-      await pause(2000)
-      continue
+    const reply = await requestGeneration(tokens.candidates(), !hasLoaded)
+    const current = typeof reply === 'string' ? reply : `${reply.token} ${reply.generation}`
+    if (current !== reported) {
+      reported = current
+      if (typeof reply === 'string') onLost(reply)
+      else {
+        hasLoaded = true
+        tokens.remember(reply.token)
+        onChange(reply.token)
+      }
     }
-    // During the first load there is no generation to compare with yet.
-    const isFirstLoadRunning = knownGeneration === 0 && shownGeneration() === undefined
-    if (isFirstLoadRunning) {
-      await pause(200)
-      continue
-    }
-    // A lower generation is new too, because a restarted server counts from 1 again.
-    const isNewGeneration = serverGeneration !== knownGeneration && serverGeneration !== shownGeneration()
-    if (isNewGeneration) {
-      knownGeneration = serverGeneration
-      onChange()
-    }
+    await new Promise((resolve) => setTimeout(resolve, pollMs))
   }
 }
 
-/**
- * Makes one long poll for a generation later than `after`. Returns the server's current generation, or `undefined` if
- * the request fails.
- */
-async function pollServerGeneration(after: number): Promise<number | undefined> {
+/** Returns the generation with the token that the server accepted, or else a message for the user. */
+async function requestGeneration(
+  tokens: readonly string[],
+  refreshes: boolean,
+): Promise<{ readonly token: string; readonly generation: number } | string> {
   try {
-    const response = await fetch(`/changes?after=${after}`)
-    if (!response.ok) return undefined
-    const { generation } = (await response.json()) as { readonly generation: number }
-    return generation
+    for (const token of tokens) {
+      const response = await fetch(`/generation?${new URLSearchParams({ token, ...(refreshes && { refresh: '' }) })}`)
+      if (response.status === 403) continue
+      const { generation } = (await response.json()) as { readonly generation: number }
+      return { token, generation }
+    }
+    return tokenMessage
   } catch {
-    return undefined
+    return stoppedMessage
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms))
 }

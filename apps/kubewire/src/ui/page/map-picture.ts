@@ -163,7 +163,7 @@ function withTraceLink(
   const { from, to } = connection
   return svg(
     'a',
-    { class: classes, href: explainHref(from, to), tabindex: -1 },
+    { class: classes, href: explainHref(connection), tabindex: -1 },
     svg('title', {}, `Explain ${from || 'outside'} → ${to}`),
     ...children,
   )

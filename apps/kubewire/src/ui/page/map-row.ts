@@ -5,10 +5,11 @@ import type { CallerGroup, PortsWithCallers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapEntryPoint } from '../engine/entry-points.ts'
 import type { MapService } from '../engine/summarize-cluster.ts'
-import type { ServiceSurvey } from '../engine/survey-service.ts'
-import { printClient, printServiceHostPort } from '../engine/trace-request.ts'
+import type { EntryPointMark, ServiceSurvey } from '../engine/survey-service.ts'
+import { entryPointTrace, printClient, printServiceHostPort } from '../engine/trace-request.ts'
 import { printFragment } from '../view/address.ts'
 import type { FindingRow } from '../view/finding-rows.ts'
+import type { MapConnection } from '../view/map-graph.ts'
 import { type Child, html } from './element.ts'
 
 /**
@@ -70,7 +71,9 @@ export function createMapRow(service: MapService, findings: readonly FindingRow[
       hasDrawn = true
       drawnSurvey = survey
       backends.textContent = printBackends(service, survey)
-      entryPointsCell.replaceChildren(drawList(entryPoints.map((entryPoint) => drawEntryPoint(entryPoint, survey))))
+      entryPointsCell.replaceChildren(
+        drawList(entryPoints.map((entryPoint, at) => drawEntryPoint(ref, entryPoint, survey?.marks[at]))),
+      )
       // The Service's ports, grouped by who may call them.
       const portGroups = survey?.called ?? []
       callersCell.replaceChildren(
@@ -94,11 +97,17 @@ function printBackends({ endpoints, isMissing }: MapService, survey: ServiceSurv
   return workloads.length === 0 ? '' : ` → ${workloads.join(', ')}`
 }
 
-function drawEntryPoint({ host, path, url, isCanary }: MapEntryPoint, survey: ServiceSurvey | undefined): HTMLElement {
-  const { verdict, summary = `Explain ${url}` } = survey?.verdictsByUrl[url] ?? {}
+function drawEntryPoint(service: ObjectRef, entryPoint: MapEntryPoint, mark: EntryPointMark | undefined): HTMLElement {
+  const { host, path, url, isCanary, method, headers = [] } = entryPoint
+  const { verdict, summary = `Explain ${url}` } = mark ?? {}
+  const condition = isCanary ? 'canary' : [method ?? [], headers].flat().join(', ')
   return html(
     'a',
-    { class: `way is-${verdict ?? 'waiting'}`, href: explainHref('', url), title: summary },
+    {
+      class: `way is-${verdict ?? 'waiting'}`,
+      href: explainHref(entryPointTrace(service, entryPoint)),
+      title: summary,
+    },
     html(
       'span',
       { class: 'way-mark', role: 'img', 'aria-label': verdict ?? 'not checked yet' },
@@ -108,7 +117,7 @@ function drawEntryPoint({ host, path, url, isCanary }: MapEntryPoint, survey: Se
     html('span', { class: 'way-path' }, path),
     verdict === 'login' && html('span', { class: 'way-tag' }, 'needs a login'),
     verdict === 'restricted' && html('span', { class: 'way-tag' }, 'source ranges'),
-    isCanary && html('span', { class: 'way-tag' }, 'canary'),
+    condition !== '' && html('span', { class: 'way-tag' }, condition),
   )
 }
 
@@ -123,7 +132,7 @@ function drawPortCallers(service: ObjectRef, { ports, callers }: PortsWithCaller
       example === undefined ? 'span' : 'a',
       {
         class: `way is-${access.replace(' ', '-')}`,
-        href: example && explainHref(printClient(example), to),
+        href: example && explainHref({ from: printClient(example), to }),
         title: example && `Explain ${printClient(example)} → ${to}`,
       },
       name,
@@ -136,11 +145,11 @@ function drawPortCallers(service: ObjectRef, { ports, callers }: PortsWithCaller
 function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
   // A single extra item is shown, because the button would take as much room.
   const hidden = items.length > initialItemLimit + 1 ? items.slice(initialItemLimit) : []
-  const more = html(
-    'button',
-    { type: 'button', class: 'chip', onclick: () => more.replaceWith(...hidden) },
-    `${hidden.length} more`,
-  )
+  const showHidden = (): void => {
+    more.replaceWith(...hidden)
+    hidden[0]?.focus()
+  }
+  const more = html('button', { type: 'button', class: 'chip', onclick: showHidden }, `${hidden.length} more`)
   return html(
     'div',
     { class: 'way-list' },
@@ -151,8 +160,8 @@ function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
 }
 
 /** Returns the link to the end-to-end trace of a connection. An empty `from` is a client on the internet. */
-export function explainHref(from: string, to: string): string {
-  return printFragment({ view: 'path', selectedCardId: '', traceRequest: { kind: 'explain', from, to } })
+export function explainHref(connection: MapConnection): string {
+  return printFragment({ view: 'path', selectedCardId: '', traceRequest: { ...connection, kind: 'explain' } })
 }
 
 function drawFindingCount(

@@ -29,18 +29,9 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const count = html('p', { class: 'quiet', role: 'status' })
   const body = html('div', { class: 'map-body' })
   const head = html('div', { class: 'map-head' }, html('h1', {}, 'Who may call whom'), count, filter)
-  // A notice that lists the parts of the input that are missing from the map.
-  const skippedInputNotice = html('div', { class: 'map-gaps', role: 'note', hidden: true })
   const picture = createMapPicture()
   let picturedServices: readonly MapService[] = []
-  const element = html(
-    'section',
-    { class: 'view map-view', 'aria-label': 'Map' },
-    head,
-    skippedInputNotice,
-    picture.element,
-    body,
-  )
+  const element = html('section', { class: 'view map-view', 'aria-label': 'Map' }, head, picture.element, body)
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   const rows = new Map<string, MapRow>()
   let drawnState: PageState | undefined
@@ -71,7 +62,6 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
       if (filter.value !== state.filter) filter.value = state.filter
       const isChanged = (key: keyof PageState): boolean => state[key] !== drawnState?.[key]
       if ((['summary', 'filter', 'rowLimit', 'findings'] as const).some(isChanged)) body.replaceChildren(...draw(state))
-      if (isChanged('summary')) showSkippedInput(skippedInputNotice, state.summary?.skippedInputLines ?? [])
       if (state.summary && (isChanged('summary') || isChanged('filter'))) {
         // The diagram shows every matching Service, whereas the table stops at `rowLimit`.
         const { groups } = selectMapRows(state.summary, state.filter, Number.POSITIVE_INFINITY)
@@ -83,15 +73,6 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
       for (const [key, row] of rows) row.show(state.surveys[key])
     },
   }
-}
-
-/** Shows which parts of the input were not rendered or read, and so are missing from the map. */
-function showSkippedInput(element: HTMLElement, skippedInputLines: readonly string[]): void {
-  element.hidden = skippedInputLines.length === 0
-  element.replaceChildren(
-    html('strong', {}, 'This map is not the whole input.'),
-    html('ul', {}, ...skippedInputLines.map((line) => html('li', {}, line))),
-  )
 }
 
 function drawGroups(

@@ -14,6 +14,8 @@ export function drawObjectChips(
 
 export function drawObjectChip(ref: ObjectRef, openObject: (ref: ObjectRef) => void): HTMLElement {
   const key = ref.namespace === undefined ? ref.name : `${ref.namespace}/${ref.name}`
+  // A problem that concerns a whole file names that file in place of an object.
+  if (ref.kind === 'File') return html('code', {}, key)
   return html(
     'button',
     { type: 'button', class: 'chip', 'aria-label': `Show ${printRef(ref)}`, onclick: () => openObject(ref) },

@@ -34,10 +34,12 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
   // A click whose target is the dialog element itself, not its content, is a click on the backdrop.
   element.addEventListener('click', (event) => event.target === element && element.close())
   let shownObject: PageState['dialogObject']
+  let shownFindings: PageState['findings']
   return {
     element,
-    show: ({ dialogObject, findings = [] }) => {
-      if (dialogObject === shownObject) return
+    show: ({ dialogObject, findings }) => {
+      if (dialogObject === shownObject && findings === shownFindings) return
+      shownFindings = findings
       shownObject = dialogObject
       if (dialogObject === undefined) {
         if (element.open) element.close()
@@ -45,7 +47,7 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
       }
       title.textContent = printRef(dialogObject.ref)
       // The dialog shows only lint findings, so the second argument, the configuration problems, is empty.
-      const rows = rowsByObject(buildFindingRows(findings, [])).get(printRef(dialogObject.ref)) ?? []
+      const rows = rowsByObject(buildFindingRows(findings ?? [], [])).get(printRef(dialogObject.ref)) ?? []
       // `undefined` omits each finding's button for opening the object, which is already open.
       findingList.replaceChildren(...rows.map((row) => drawFinding(row, undefined)))
       // The YAML arrives later, from a web worker. `show` is then called with a new `dialogObject`.

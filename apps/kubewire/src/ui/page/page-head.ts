@@ -1,5 +1,5 @@
-// The web UI's header: the name of the input, its object counts, links to the views, and the state of the connection to
-// the server.
+// The web UI's header: the name of the input, its object counts, links to the views, and notices about input that is
+// missing.
 
 import { buildFindingRows } from '../view/finding-rows.ts'
 import type { PageState } from '../view/page-state.ts'
@@ -9,18 +9,17 @@ export interface PageHeader {
   readonly element: HTMLElement
   /** Updates the header from the page's state. */
   show(state: PageState): void
-  /** Shows or hides the "not connected" notice. */
-  showConnectionState(isConnected: boolean): void
 }
 
 export function createPageHeader(): PageHeader {
   const source = html('p', { class: 'source' })
   const counts = html('p', { class: 'counts' })
-  const connectionNotice = html('span', { class: 'lost', role: 'status' })
   const map = html('a', { href: '#map', 'aria-keyshortcuts': 'm' }, 'Map')
   const badge = html('span', { class: 'badge' })
   const findings = html('a', { href: '#findings', 'aria-keyshortcuts': 'f' }, 'Findings', badge)
   const failure = html('p', { class: 'failure', role: 'alert', hidden: true })
+  const gaps = html('div', { class: 'gaps', role: 'note', hidden: true })
+  let shownGaps: readonly string[] | undefined
   const element = html(
     'header',
     { class: 'head' },
@@ -30,13 +29,13 @@ export function createPageHeader(): PageHeader {
       html('a', { class: 'brand', href: '#map', 'aria-label': 'kubewire: show the map' }, drawLogo(), 'kubewire'),
       html('div', { class: 'cluster' }, source, counts),
       html('nav', { 'aria-label': 'Views' }, map, findings),
-      connectionNotice,
     ),
     failure,
+    gaps,
   )
   return {
     element,
-    show: ({ view, summary, findings: lintFindings, loadError }) => {
+    show: ({ view, summary, findings: lintFindings, loadError, workerError }) => {
       source.textContent = summary?.inputName ?? ''
       counts.textContent =
         summary?.counts
@@ -48,18 +47,28 @@ export function createPageHeader(): PageHeader {
       setCurrent(findings, view === 'findings')
       // The badge counts the lint findings that are neither suppressed nor notes. The empty list leaves out the other
       // problems of the input. The rows are sorted by severity, so the first gives the badge its colour.
-      const rows = buildFindingRows(lintFindings ?? [], [])
+      const rows = buildFindingRows((loadError === undefined && lintFindings) || [], [])
       const counted = rows.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
       badge.textContent = counted.length === 0 ? '' : String(counted.length)
       badge.className = `badge is-${counted[0]?.severity ?? 'note'}`
       badge.hidden = counted.length === 0
-      failure.hidden = loadError === undefined
-      failure.textContent = loadError === undefined ? '' : `This view may be out of date: ${loadError}`
-    },
-    showConnectionState: (isConnected) => {
-      connectionNotice.textContent = isConnected ? '' : 'not connected'
+      const error = loadError ?? workerError ?? ''
+      failure.hidden = error === ''
+      // An alert is announced whenever its text is set.
+      if (failure.textContent !== error) failure.textContent = error
+      const lines = summary?.skippedInputLines
+      gaps.hidden = loadError !== undefined || !lines?.length
+      if (lines !== shownGaps) gaps.replaceChildren(...drawGaps(lines ?? []))
+      shownGaps = lines
     },
   }
+}
+
+function drawGaps(lines: readonly string[]): readonly HTMLElement[] {
+  return [
+    html('strong', {}, 'Part of the input was not read, and may change what this view shows.'),
+    html('ul', {}, ...lines.map((line) => html('li', {}, line))),
+  ]
 }
 
 function setCurrent(link: HTMLElement, isCurrent: boolean): void {

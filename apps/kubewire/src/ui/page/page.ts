@@ -15,11 +15,13 @@ import {
 import { byId } from './element.ts'
 import { createFindingsView } from './findings-view.ts'
 import { pollForChanges } from './follow-changes.ts'
+import { keepFocus } from './keep-focus.ts'
 import { createMapView } from './map-view.ts'
 import { createObjectDialog } from './object-dialog.ts'
 import { createPageHeader } from './page-head.ts'
 import { createTraceView } from './path-view.ts'
 import { createShortcuts } from './shortcuts.ts'
+import { takeToken } from './token.ts'
 import { createTraceForm } from './trace-form.ts'
 
 let state: PageState = initialPageState
@@ -28,13 +30,17 @@ let isDrawScheduled = false
 const worker = new Worker('/worker.js', { type: 'module' })
 const send = (request: EngineRequest): void => worker.postMessage(request)
 
+const tokens = takeToken()
+const main = byId('main')
+const restoreFocus = keepFocus(main)
 const head = createPageHeader()
 const form = createTraceForm(() => state, emit)
 const views = { map: createMapView(emit), path: createTraceView(emit), findings: createFindingsView(emit) }
 const dialog = createObjectDialog(emit)
 
+for (const view of Object.values(views)) view.element.tabIndex = -1
 byId('head').replaceWith(head.element)
-byId('main').append(form.element, views.map.element, views.path.element, views.findings.element)
+main.append(form.element, views.map.element, views.path.element, views.findings.element)
 document.body.append(
   dialog.element,
   createShortcuts([
@@ -55,13 +61,18 @@ worker.addEventListener('error', (event) =>
 // The URL fragment selects what the page shows, such as `#map`.
 window.addEventListener('hashchange', () => emit({ kind: 'moved', pageLocation: parseFragment(location.hash) }))
 
-send({ kind: 'load' })
+// The link's own fragment would replace that of the view.
+byId('skip').addEventListener('click', (event) => {
+  event.preventDefault()
+  main.focus()
+})
+
 emit({ kind: 'moved', pageLocation: parseFragment(location.hash) })
 // Polls the server, and reloads the input when the server's version of it (`generation`) changes.
 void pollForChanges(
-  () => state.summary?.generation,
-  () => send({ kind: 'load' }),
-  (isConnected) => head.showConnectionState(isConnected),
+  tokens,
+  (token) => send({ kind: 'load', token }),
+  (message) => emit({ kind: 'lost', message }),
 )
 
 function emit(event: PageEvent): void {
@@ -99,9 +110,17 @@ function draw(): void {
   isDrawScheduled = false
   head.show(state)
   form.show(state)
-  for (const [name, view] of Object.entries(views)) view.element.hidden = name !== state.view
-  views[state.view].show(state)
+  const shown = views[state.view]
+  // If a link leads away from its view, the keyboard continues in the new one.
+  const losesFocus = Object.values(views).some(
+    (view) => view !== shown && view.element.contains(document.activeElement),
+  )
+  main.hidden = state.loadError !== undefined
+  for (const view of Object.values(views)) view.element.hidden = view !== shown
+  shown.show(state)
   dialog.show(state)
+  if (losesFocus) shown.element.focus({ preventScroll: true })
+  restoreFocus()
 }
 
 function openForm(kind: TraceKind): void {

@@ -16,11 +16,13 @@ export interface TracePicture {
   selectCard(cardId: string): void
 }
 
+type OnSelectCard = (cardId: string, cause: 'click' | 'arrow') => void
+
 /**
  * Creates the diagram, which is first drawn by `resize`. `onSelectCard` receives the ID of the card that the user
  * selects.
  */
-export function createTracePicture(diagram: TraceDiagram, onSelectCard: (cardId: string) => void): TracePicture {
+export function createTracePicture(diagram: TraceDiagram, onSelectCard: OnSelectCard): TracePicture {
   const element = html('div', {
     class: diagram.isList ? 'picture is-list' : 'picture',
     role: 'group',
@@ -47,7 +49,7 @@ export function createTracePicture(diagram: TraceDiagram, onSelectCard: (cardId:
     event.preventDefault()
     const next = nearestCardInDirection(layout, id, event.key as ArrowKey)
     element.querySelector<HTMLButtonElement>(`[data-id="${CSS.escape(next)}"]`)?.focus()
-    if (next !== id) onSelectCard(next)
+    if (next !== id) onSelectCard(next, 'arrow')
   }
   const draw = (): void => {
     width = element.clientWidth
@@ -57,6 +59,7 @@ export function createTracePicture(diagram: TraceDiagram, onSelectCard: (cardId:
     if (diagram.isList) element.replaceChildren(...layout.cards.map((placed) => drawCard(placed, onSelectCard)))
     else {
       element.classList.toggle('is-down', layout.flow === 'down')
+      layout = layoutDiagram(diagram, width, measureCards(element, layout))
       setStyles(element, { height: `${layout.height}px` })
       element.replaceChildren(
         drawWires(layout),
@@ -80,7 +83,7 @@ export function createTracePicture(diagram: TraceDiagram, onSelectCard: (cardId:
 }
 
 /** Creates a card's button. `probabilityLabel` is the probability of reaching the card, such as `33.3%`. */
-function drawCard({ card, probabilityLabel }: PlacedCard, onSelectCard: (cardId: string) => void): HTMLElement {
+function drawCard({ card, probabilityLabel }: PlacedCard, onSelectCard: OnSelectCard): HTMLElement {
   const classes = [
     'card',
     `is-${card.kind}`,
@@ -94,7 +97,7 @@ function drawCard({ card, probabilityLabel }: PlacedCard, onSelectCard: (cardId:
       class: classes.join(' '),
       'data-id': card.id,
       title: [card.title, card.note].filter(Boolean).join('\n'),
-      onclick: () => onSelectCard(card.id),
+      onclick: () => onSelectCard(card.id, 'click'),
     },
     html(
       'span',
@@ -106,6 +109,18 @@ function drawCard({ card, probabilityLabel }: PlacedCard, onSelectCard: (cardId:
     card.note !== undefined && html('span', { class: 'card-note' }, card.note),
     !card.isHighlighted && html('span', { class: 'unseen' }, '(not taken)'),
   )
+}
+
+/** Draws the cards at their widths, and returns the height that each then needs. */
+function measureCards(container: HTMLElement, { cards }: DiagramLayout): ReadonlyMap<string, number> {
+  const buttons = cards.map((placed) =>
+    setStyles(
+      drawCard(placed, () => {}),
+      { width: `${placed.width}px` },
+    ),
+  )
+  container.replaceChildren(...buttons)
+  return new Map(cards.map(({ card }, at) => [card.id, buttons[at]?.offsetHeight ?? 0]))
 }
 
 function positionCard(button: HTMLElement, { card, x, y, width, height }: PlacedCard): HTMLElement {

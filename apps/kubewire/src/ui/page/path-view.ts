@@ -31,11 +31,16 @@ export function createTraceView(emit: (event: PageEvent) => void): TraceView {
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   let picture: TracePicture | undefined
   let drawnResult: TraceResult | undefined
+  let drawnCard: Card | undefined
   new ResizeObserver(() => picture?.resize()).observe(diagramContainer)
 
   const drawResult = (result: TraceResult): void => {
     drawnResult = result
-    picture = createTracePicture(result.diagram, (selectedCardId) => emit({ kind: 'card-chosen', selectedCardId }))
+    picture = createTracePicture(result.diagram, (selectedCardId, cause) => {
+      emit({ kind: 'card-chosen', selectedCardId })
+      // The details are drawn in the next frame. The arrow keys do not scroll, so that the focus stays in sight.
+      if (cause === 'click') requestAnimationFrame(() => inspector.scrollIntoView({ block: 'nearest' }))
+    })
     diagramContainer.replaceChildren(picture.element)
     // A diagram in list form already shows the text of every step.
     steps.hidden = result.diagram.isList === true
@@ -65,6 +70,9 @@ export function createTraceView(emit: (event: PageEvent) => void): TraceView {
         result.diagram.cards.find(({ id }) => id === selectedCardId) ?? defaultSelectedCard(result.diagram)
       picture?.selectCard(selectedCard?.id ?? '')
       picture?.resize()
+      inspector.hidden = selectedCard === undefined
+      if (selectedCard === drawnCard) return
+      drawnCard = selectedCard
       inspector.replaceChildren(...(selectedCard === undefined ? [] : drawCardDetails(selectedCard, openObject)))
     },
   }

@@ -36,18 +36,28 @@ export type MakeCombobox = (id: SuggestField, label: string, placeholder: string
 // Names the last argument of `combobox` at the call sites.
 const isRequired = true
 
-/** Creates the fields for an end-to-end trace: client and destination. */
-export function createExplainFields(combobox: MakeCombobox): TraceFields<ExplainTraceRequest> {
+/** Creates the fields for an end-to-end trace: client, destination and one header. */
+export function createExplainFields(combobox: MakeCombobox, onChange: () => void): TraceFields<ExplainTraceRequest> {
   const from = combobox('source', 'Client', 'deploy/shop/web; empty: the internet')
   const to = combobox('target', 'Destination', 'http://api/cups or db.data:5432', isRequired)
+  const header = createHeaderField('ask-explain-header', onChange)
   const arrow = html('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
+  let shown: ExplainTraceRequest | undefined
   return {
-    element: html('div', { class: 'fields fields-explain' }, from.element, arrow, to.element),
+    element: html('div', { class: 'fields fields-explain' }, from.element, arrow, to.element, header.element),
     firstInput: from.input,
-    read: () => ({ kind: 'explain', from: from.input.value.trim(), to: to.input.value.trim() }),
+    read: () => {
+      const typed = { kind: 'explain', from: from.input.value.trim(), to: to.input.value.trim() } as const
+      const headers = header.read()
+      // The trace of an entry point has more than these fields, which applies until the destination or header is edited.
+      const isSameDestination = typed.to === shown?.to && headers[0] === shown.headers?.[0]
+      return isSameDestination ? { ...shown, ...typed } : { ...typed, headers }
+    },
     show: ({ explain: draft }) => {
+      shown = draft
       fillInput(from.input, draft.from)
       fillInput(to.input, draft.to)
+      fillInput(header.input, draft.headers?.[0] ?? '')
     },
   }
 }
@@ -113,34 +123,37 @@ export function createHttpFields(combobox: MakeCombobox, onChange: () => void): 
   const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
   const method = createSelect('ask-method', 'Method', methods, onChange)
   const url = combobox('url', 'URL', 'https://shop.example.org/', isRequired)
-  const header = html('input', {
-    id: 'ask-header',
+  const header = createHeaderField('ask-header', onChange)
+  return {
+    element: html('div', { class: 'fields fields-url' }, method.element, url.element, header.element),
+    firstInput: url.input,
+    read: () => ({
+      kind: 'url',
+      method: method.select.value,
+      url: url.input.value.trim(),
+      headers: header.read(),
+    }),
+    show: ({ url: draft }) => {
+      fillSelect(method.select, draft.method)
+      fillInput(url.input, draft.url)
+      fillInput(header.input, draft.headers[0] ?? '')
+    },
+  }
+}
+
+function createHeaderField(id: string, onChange: () => void): Combobox & { read(): readonly string[] } {
+  const input = html('input', {
+    id,
     type: 'text',
     placeholder: 'Name: value',
     autocomplete: 'off',
     spellcheck: 'false',
     oninput: onChange,
   })
-  const headerField = html(
-    'div',
-    { class: 'field field-header' },
-    html('label', { for: 'ask-header' }, 'Header'),
-    header,
-  )
   return {
-    element: html('div', { class: 'fields fields-url' }, method.element, url.element, headerField),
-    firstInput: url.input,
-    read: () => ({
-      kind: 'url',
-      method: method.select.value,
-      url: url.input.value.trim(),
-      headers: header.value.trim() === '' ? [] : [header.value.trim()],
-    }),
-    show: ({ url: draft }) => {
-      fillSelect(method.select, draft.method)
-      fillInput(url.input, draft.url)
-      fillInput(header, draft.headers[0] ?? '')
-    },
+    element: html('div', { class: 'field field-header' }, html('label', { for: id }, 'Header'), input),
+    input,
+    read: () => [input.value.trim()].filter(Boolean),
   }
 }
 

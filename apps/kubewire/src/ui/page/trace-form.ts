@@ -51,7 +51,7 @@ export function createTraceForm(state: () => PageState, emit: (event: PageEvent)
       onChange,
     })
   const fields: Readonly<Record<TraceKind, TraceFields>> = {
-    explain: createExplainFields(combobox),
+    explain: createExplainFields(combobox, onChange),
     name: createDnsFields(combobox, onChange),
     connection: createPacketFields(combobox, onChange),
     url: createHttpFields(combobox, onChange),

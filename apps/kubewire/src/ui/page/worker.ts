@@ -2,7 +2,7 @@
 // (the "input") from the server, and answers the page's messages: `load` fetches the input again, `ask` traces a DNS
 // query, connection or HTTP request, `check` lists problems and lint findings, and `read-object` prints one object.
 
-import { printRef } from '@kubewire/kube-model'
+import { type Position, printRef } from '@kubewire/kube-model'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { ClusterDocument } from '../cluster-document.ts'
 import { createEngine, type Engine } from '../engine/create-engine.ts'
@@ -19,13 +19,7 @@ self.addEventListener('message', (event: MessageEvent<EngineRequest>) => {
 
 async function handleRequest(request: EngineRequest): Promise<void> {
   try {
-    if (request.kind === 'load') {
-      const loading = loadEngine()
-      currentEngine = loading
-      reply({ kind: 'loaded', summary: (await loading).summary })
-      await surveyServices(loading)
-      return
-    }
+    if (request.kind === 'load') return await load(request.token)
     if (currentEngine === undefined) return
     const engine = await currentEngine
     switch (request.kind) {
@@ -46,10 +40,28 @@ async function handleRequest(request: EngineRequest): Promise<void> {
   }
 }
 
-async function loadEngine(): Promise<Engine> {
-  const response = await fetch('/cluster.json')
-  if (!response.ok) throw new Error(`the server returned ${response.status}: ${(await response.text()).trim()}`)
-  return createEngine((await response.json()) as ClusterDocument)
+async function load(token: string): Promise<void> {
+  const loading = loadEngine(token)
+  currentEngine = loading
+  const loaded = await loading.then(
+    ({ summary }): EngineReply => ({ kind: 'loaded', summary }),
+    (error): EngineReply => ({ kind: 'lost', message: `${messageOf(error)}; reload the page` }),
+  )
+  if (currentEngine !== loading) return
+  reply(loaded)
+  if (loaded.kind === 'loaded' && loaded.summary.loadError === undefined) await surveyServices(loading)
+}
+
+async function loadEngine(token: string): Promise<Engine> {
+  const get = async <T>(path: string, query: Record<string, string> = {}): Promise<T> => {
+    const response = await fetch(`${path}?${new URLSearchParams({ ...query, token })}`)
+    if (!response.ok) throw new Error(`the server returned ${response.status}: ${(await response.text()).trim()}`)
+    return (await response.json()) as T
+  }
+  return createEngine(
+    await get<ClusterDocument>('/cluster.json'),
+    async (object, field) => (await get<{ readonly position?: Position }>('/position', { object, field })).position,
+  )
 }
 
 /**

@@ -51,12 +51,18 @@ export function buildChainGraph(
     if (transition === undefined) transitions.set(`${from}\0${to}`, { from, to, probability })
     else transition.probability += probability
   }
+  const visitChain = (table: TableName, hook: string, chain: string): ChainVisit => {
+    const id = chainId(table, hook, chain)
+    const visit = visits.get(id) ?? { id, table, hook, chain, appliedPositions: new Set<number>() }
+    visits.set(id, visit)
+    return visit
+  }
   for (const outcome of outcomes) {
     let previousId = startCardId
     let previousTableAndHook = ''
     // The chains visited since the packet entered the current table and hook. A return to one is not a new transition.
     const enteredIds = new Set<string>()
-    for (const { table, hook, chain, position } of outcome.steps) {
+    for (const { table, hook, chain, position, rule } of outcome.steps) {
       const id = chainId(table, hook, chain)
       const tableAndHook = `${table} ${hook}`
       if (tableAndHook !== previousTableAndHook) enteredIds.clear()
@@ -64,9 +70,12 @@ export function buildChainGraph(
       enteredIds.add(id)
       previousTableAndHook = tableAndHook
       previousId = id
-      const visit = visits.get(id) ?? { id, table, hook, chain, appliedPositions: new Set<number>() }
-      visit.appliedPositions.add(position)
-      visits.set(id, visit)
+      visitChain(table, hook, chain).appliedPositions.add(position)
+      // A jump enters its chain even if no rule matches there, and so leaves no step.
+      if (rule?.target?.kind !== 'jump') continue
+      const target = visitChain(table, hook, rule.target.chain).id
+      if (!enteredIds.has(target)) addTransition(id, target, outcome.probability)
+      enteredIds.add(target)
     }
     addTransition(previousId, endCardIdOf(outcome), outcome.probability)
   }

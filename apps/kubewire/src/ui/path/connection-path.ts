@@ -17,9 +17,13 @@ import { type Card, cardDefaults, type TraceResult, type Wire } from './path.ts'
 const packetCardId = 'question'
 
 /**
- * Returns the diagram, headline and steps of a packet trace. `objectIndex` finds the Service or Pod of an IP address.
+ * Returns the diagram and headline of a packet trace. `objectIndex` finds the Service or Pod of an IP address.
  */
-export function buildPacketResult(ruleset: Ruleset, trace: Trace, objectIndex: ObjectIndex): TraceResult {
+export function buildPacketResult(
+  ruleset: Ruleset,
+  trace: Trace,
+  objectIndex: ObjectIndex,
+): Omit<TraceResult, 'explanation'> {
   // A trace has several outcomes if a rule picks an endpoint at random. `chainGraph` has the chains that the packet
   // visits in any outcome, and its transitions between them.
   const chainGraph = buildChainGraph(trace.outcomes, packetCardId, endCardIdOf)
@@ -37,7 +41,7 @@ export function buildPacketResult(ruleset: Ruleset, trace: Trace, objectIndex: O
   ]
   const wires = [...highlightedWires(chainGraph), ...dimmed.wires]
   const cards = assignColumns(unplacedCards, wires, new Set(endCards.keys()))
-  return { ...summarizeOutcomes(trace, objectIndex), diagram: collapseLongColumns({ cards, wires }), explanation }
+  return { ...summarizeOutcomes(trace, objectIndex), diagram: collapseLongColumns({ cards, wires }) }
 }
 
 /** Gives each card its column. The cards in `endIds` go in the last one. */

@@ -26,14 +26,14 @@ import { cardDefaults, type TraceResult } from './path.ts'
 // The most matching rules that are shown.
 const maxRules = 5
 
-/** Returns the diagram, headline and steps of a request that a Gateway serves. */
+/** Returns the diagram and headline of a request that a Gateway serves. */
 export function buildGatewayResult(
   model: Model,
   request: SimulatedRequest,
   gatewayTrace: GatewayTrace,
   branches: ControllerSimulation['branches'],
   objectIndex: ObjectIndex,
-): TraceResult {
+): Omit<TraceResult, 'explanation'> {
   const explanation = explainGateway(model, request, gatewayTrace)
   const draft: DiagramDraft = { cards: [requestCard(request)], wires: [] }
   const listenerCardId = addListenerCard(draft, gatewayTrace)
@@ -50,7 +50,6 @@ export function buildGatewayResult(
     tone,
     remarks: [...branches.flatMap(({ target }) => target?.failure ?? []), ...remarks],
     diagram: collapseLongColumns(draft),
-    explanation,
   }
 }
 

@@ -86,7 +86,8 @@ function stepLines(steps: readonly Explanation[] = []): Card['detailLines'] {
 }
 
 function remarksOn({ verdict, summary, cause, fix, hops, notes }: Diagnosis): readonly string[] {
-  const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim()
+  const place = cause?.position === undefined ? '' : ` (${cause.position.file}:${cause.position.line})`
+  const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim() + place
   // If the summary, and so the headline, already ends with the cause's message, do not repeat that.
   const causeMessage = summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message
   const causeText = [subject, causeMessage].filter(Boolean).join(': ')

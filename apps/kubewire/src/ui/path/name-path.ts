@@ -2,21 +2,25 @@
 // search list, gets a row of cards (boxes): the query, each plugin of the Corefile's server block, and the outcome.
 // Wires (lines) connect the cards. Those on the query's path are highlighted.
 
-import { explainLookupResult, type NameLookupResult } from '@kubewire/analysis/internal'
+import type { NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
 import { type Explanation, printRef } from '@kubewire/kube-model'
 import { describeResponse, parseResponseSummary, rdataOf, responseCodeNote } from './dns-response.ts'
 import type { ObjectIndex } from './object-index.ts'
-import { type Card, cardDefaults, type TraceResult, type Wire } from './path.ts'
+import { type Card, cardDefaults, type ResultTone, type TraceResult, type Wire } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
-/** Returns the diagram, headline and steps of a DNS trace. The last query determines the headline. */
+/** Returns the diagram and headline of a DNS trace. The last query determines the headline. */
 export function buildDnsResult(
   listener: Listener,
   type: string,
   lookup: NameLookupResult,
   objectIndex: ObjectIndex,
-): TraceResult {
+): Omit<TraceResult, 'explanation'> {
+  if (lookup.attempts.length === 0) {
+    const headline = 'Not known: this Pod does not use the cluster DNS'
+    return { headline, tone: 'plain', remarks: lookup.notes, diagram: { cards: [], wires: [], isList: true } }
+  }
   const cards: Card[] = []
   const wires: Wire[] = []
   for (const [row, attempt] of lookup.attempts.entries()) {
@@ -29,15 +33,20 @@ export function buildDnsResult(
   const count = lookup.attempts.length
   return {
     headline: describeResponse(code, records),
-    tone: records.length > 0 ? 'good' : 'bad',
+    tone: toneByOutcome(last?.explanation, records),
     remarks: [
       // `usesSearchList` means that the name was expanded with the client's search list.
       ...(lookup.usesSearchList ? [`${count} ${count === 1 ? 'query' : 'queries'} through the search list`] : []),
       ...lookup.notes,
     ],
     diagram: { cards, wires },
-    explanation: explainLookupResult(lookup),
   }
+}
+
+/** A forwarded query has neither failed nor succeeded, because the upstream's response is not known. */
+function toneByOutcome(explanation: QueryExplanation | undefined, records: readonly string[]): ResultTone {
+  if (explanation?.outcome === 'forwarded') return 'plain'
+  return records.length > 0 ? 'good' : 'bad'
 }
 
 function buildQueryRow(
@@ -55,8 +64,9 @@ function buildQueryRow(
     { ...cardDefaults, id: queryCardId, kind: 'question', label: type, title: name, column: 0, row },
   ]
   const wires: Wire[] = []
-  // A step's `result` is `next` if the plugin only passed the query on. The last plugin with another result answered.
-  const answering = [...reached].findLast(([, step]) => step.result !== 'next')?.[0]
+  // A step's `result` is `next` if the plugin only passed the query on. If the last plugin did that, none answered.
+  const [lastPlugin, lastStep] = [...reached].at(-1) ?? []
+  const answering = lastStep?.result === 'next' ? undefined : lastPlugin
   let lastReachedId = queryCardId
   for (const [at, plugin] of pluginNames.entries()) {
     const step = reached.get(plugin)
@@ -122,7 +132,7 @@ function outcomeCard(
     label: records.length > 0 ? 'answer' : 'no answer',
     title: outcomeTitle(code, records),
     ...(note === '' ? {} : { note }),
-    tone: records.length > 0 ? 'good' : 'bad',
+    tone: toneByOutcome(explanation, records),
     detailLines: records.map((text) => ({ text, isHighlighted: true })),
     objects,
   }

@@ -6,7 +6,6 @@
 // `denied`. The `Model`
 // is the controller's translation of the Kubernetes objects into nginx servers, locations and backends.
 
-import { explainHttpOutcome } from '@kubewire/analysis/internal'
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest, SourceNode, Trace } from '@kubewire/nginx-gen'
 import { type Decision, equivalentServerBlock, type RequestBranch } from '@kubewire/nginx-gen/internal'
@@ -29,7 +28,7 @@ const maxServers = 3
 const maxLocations = 5
 
 /**
- * Returns the diagram, headline and steps of a request that Ingresses serve. The result's `tone` (`good`, `bad` or
+ * Returns the diagram and headline of a request that Ingresses serve. The result's `tone` (`good`, `bad` or
  * `plain`) selects the headline's colour, and its `remarks` qualify the headline.
  */
 export function buildIngressResult(
@@ -37,15 +36,14 @@ export function buildIngressResult(
   request: SimulatedRequest,
   { trace, decision }: RequestBranch,
   objectIndex: ObjectIndex,
-): TraceResult {
-  const explanation = explainHttpOutcome(request, trace, model)
+): Omit<TraceResult, 'explanation'> {
   const draft: DiagramDraft = { cards: [requestCard(request)], wires: [] }
   const serverCardId = addServerCards(draft, serversAround(model, trace, decision), trace)
   const locationCardId = addLocationCards(draft, trace, serverCardId)
   if (decision.receivingBackends.length > 0)
     addBackendCards(draft, decision.receivingBackends, locationCardId, objectIndex)
   else addNginxResponseCard(draft, trace, locationCardId)
-  return { ...summarizeDecision(trace, decision), diagram: collapseLongColumns(draft), explanation }
+  return { ...summarizeDecision(trace, decision), diagram: collapseLongColumns(draft) }
 }
 
 /**

@@ -10,10 +10,10 @@ import { type InputValues, inputPathsOf, readFiles } from '../../input/read-inpu
 import type { Output } from '../../output/output.ts'
 import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { redactObject } from './redact-object.ts'
+import type { ReadDocument } from './ui-source.ts'
 
 /**
- * Builds the document from the files that the command line names, or from the cluster if it names none. The caller adds
- * `generation`, the counter of changes to the input.
+ * Builds the document from the files that the command line names, or from the cluster if it names none.
  *
  * @throws UsageError when both files and a cluster are named. Errors from reading the input are passed on.
  */
@@ -21,29 +21,34 @@ export async function readClusterDocument(
   values: InputValues,
   flags: DocumentFlags,
   output: Output,
-): Promise<Omit<ClusterDocument, 'generation'>> {
+): Promise<ReadDocument & Pick<Input, 'readPaths'>> {
   const { context } = values
   const paths = inputPathsOf(values)
   const isCluster = paths.length === 0
   if (!isCluster && (context !== '' || values.kubeconfig !== '')) {
     throw new UsageError('expected files or a cluster, found both')
   }
-  const unfiltered = isCluster ? await readCluster(values, output) : await readFiles(values, output)
-  // Apply `--namespace` and `--selector`.
-  const input = selectInput(unfiltered, values)
+  const input = isCluster ? await readCluster(values, output) : await readFiles(values, output)
+  const selection = { namespace: values.namespace, selector: values.selector }
   const { objects, problems, positions } = input
   const today = new Date().toISOString().slice(0, 10)
   // Lint runs before redaction, because it needs the Secrets: `keyMatches` checks a TLS key against its certificate.
-  const linted = lint(input, { ingress: { ...flags.ingressOptions, keyMatches: createKeyMatcher(crypto) }, today })
+  const linted = lint(selectInput(input, selection), {
+    ingress: { ...flags.ingressOptions, keyMatches: createKeyMatcher(crypto) },
+    today,
+  })
   const redacted = objects.map(redactObject)
   const clusterName = context === '' ? 'the current cluster' : `context ${context}`
-  return {
+  const document = {
     source: isCluster ? clusterName : (values.environment?.name ?? paths.join(', ')),
     isCluster,
     ...(values.environment?.complete && { isComplete: true }),
     // `objects` has the kinds that the DNS, proxy and ingress libraries read, and `others` the rest, such as workloads.
     objects: redacted.filter(isAnalysedKind),
     others: redacted.filter((object) => !isAnalysedKind(object)),
+    ...placementsOf(input),
+    selection,
+    namespace: values.namespace || (values.environment?.namespace ?? input.namespace ?? ''),
     problems,
     // `partial` has the kinds that could not be listed in all namespaces of the cluster.
     ...(input.partial === undefined ? {} : { partial: input.partial }),
@@ -56,10 +61,21 @@ export async function readClusterDocument(
     findings: [...inputProblemFindings(linted.problems), ...linted.findings],
     flags,
   }
+  return { document, positionOf: input.positionOf, readPaths: input.readPaths ?? [] }
+}
+
+function placementsOf({ objects, directories }: Input): Pick<ClusterDocument, 'placements'> {
+  if (directories === undefined) return {}
+  const placements = new Map(
+    directories().flatMap(({ directory = '', cluster, objects: own }) =>
+      own.map((object) => [object, { directory, cluster }] as const),
+    ),
+  )
+  return { placements: objects.map((object) => placements.get(object) ?? { directory: '', cluster: undefined }) }
 }
 
 async function readCluster(values: InputValues, output: Output): Promise<Input> {
   // Imported on demand, because reading files does not need the API client.
   const { readClusterInput } = await import('../../input/read-cluster.ts')
-  return readClusterInput(values, output)
+  return readClusterInput(values, output, { readsWorkloads: true })
 }

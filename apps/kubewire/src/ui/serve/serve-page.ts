@@ -1,14 +1,15 @@
-// The HTTP server of `kubewire ui`, for a browser on this machine only. It serves the static files, the Kubernetes
-// objects as JSON, and a long poll for changes. A request whose Host header is not a loopback name is rejected, so that
-// another site cannot read the cluster through DNS rebinding.
+// The HTTP server of `kubewire ui`, for a browser on this machine only. It serves the static files to anyone, and data
+// only to a request with its random token, because every user of the machine can connect. A request whose Host header
+// is not a loopback name is rejected, which prevents DNS rebinding.
 
+import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { type EndpointHandler, type EndpointReply, type EndpointRequest, serveEndpoints } from '@kubewire/daemon-kit'
 import type { PageFile } from './page-files.ts'
 import type { UiSource } from './ui-source.ts'
 
 /** A running UI server. */
 export interface PageServer {
-  /** Of the form `http://127.0.0.1:PORT/`. */
+  /** Of the form `http://127.0.0.1:PORT/?token=TOKEN`. */
   readonly url: string
   close(): Promise<void>
 }
@@ -16,6 +17,13 @@ export interface PageServer {
 /** Starts listening on 127.0.0.1. Port 0 selects any free port. Rejects with Node's error when the port is in use. */
 export async function servePage(files: readonly PageFile[], source: UiSource, port: number): Promise<PageServer> {
   const byPath = new Map(files.map((file) => [file.path, file]))
+  const token = randomBytes(24).toString('hex')
+  const serveData = (data: (query: URLSearchParams) => unknown): EndpointHandler =>
+    withRequestChecks(async ({ query }) =>
+      isSameToken(query.get('token') ?? '', token)
+        ? { contentType: 'application/json; charset=utf-8', body: JSON.stringify(await data(query)) }
+        : { status: 403, body: 'the token is missing or wrong; open the URL that kubewire ui printed\n' },
+    )
   const routes: Record<string, EndpointHandler> = {
     // This route also matches every unknown path, so that error responses get the security headers too.
     '/': withRequestChecks(({ path }) => {
@@ -24,22 +32,24 @@ export async function servePage(files: readonly PageFile[], source: UiSource, po
         ? { status: 404, body: 'no such page\n' }
         : { contentType: file.contentType, body: file.body }
     }),
-    '/cluster.json': withRequestChecks(async () => ({
-      contentType: 'application/json; charset=utf-8',
-      body: JSON.stringify(await source.read()),
-    })),
-    // The `generation` of /cluster.json increases each time the objects are read again. This long poll waits until it
-    // exceeds `?after=`, but at most `longestWaitMs`, and returns its current value.
-    '/changes': withRequestChecks(async ({ query }) => {
-      const generation = await source.waitForChange(Number(query.get('after') ?? 0), longestWaitMs)
-      return { contentType: 'application/json; charset=utf-8', body: JSON.stringify({ generation }) }
+    '/cluster.json': serveData(() => source.current().document),
+    // The `generation` of /cluster.json, which the page polls. A page that is loading adds `refresh`.
+    '/generation': serveData(async (query) => {
+      if (query.has('refresh')) await source.refresh()
+      return { generation: source.current().document.generation }
     }),
+    '/position': serveData((query) => ({
+      position: source.current().positionOf?.(query.get('object') ?? '', query.get('field') ?? ''),
+    })),
   }
   const server = await serveEndpoints({ address: '127.0.0.1', port, routes, maxConnections: 64 })
-  return { url: `http://127.0.0.1:${server.port}/`, close: () => server.close() }
+  return { url: `http://127.0.0.1:${server.port}/?token=${token}`, close: () => server.close() }
 }
 
-const longestWaitMs = 25_000
+function isSameToken(given: string, token: string): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(token)]
+  return a.length === b.length && timingSafeEqual(a, b)
+}
 
 const headers = {
   'content-security-policy': [

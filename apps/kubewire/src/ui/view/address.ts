@@ -3,7 +3,7 @@
 // The view `path` shows a trace: the simulated path of a DNS query (`name`), a packet (`connection`), an HTTP request
 // (`url`), or a whole connection from end to end (`explain`). Its fragment starts with that kind instead of `path`.
 
-import type { TraceRequest } from '../engine/trace-request.ts'
+import type { ExplainTraceRequest, TraceRequest } from '../engine/trace-request.ts'
 
 /**
  * A view of the UI. For a trace, `selectedCardId` is the ID of the selected box in the diagram (`at` in the fragment).
@@ -28,6 +28,9 @@ export function printFragment(pageLocation: PageLocation): string {
     case 'explain':
       add('from', traceRequest.from)
       add('to', traceRequest.to)
+      for (const header of traceRequest.headers ?? []) add('header', header)
+      add('service', traceRequest.service ?? '')
+      add('via', traceRequest.via ?? '')
       break
     case 'name':
       add('name', traceRequest.name)
@@ -59,7 +62,7 @@ export function parseFragment(hash: string): PageLocation {
     case 'findings':
       return { view: 'findings' }
     case 'explain':
-      return { view: 'path', selectedCardId, traceRequest: { kind: 'explain', from: get('from'), to: get('to') } }
+      return { view: 'path', selectedCardId, traceRequest: parseExplainFields(fields) }
     case 'name':
       return {
         view: 'path',
@@ -86,5 +89,17 @@ export function parseFragment(hash: string): PageLocation {
       }
     default:
       return { view: 'map' }
+  }
+}
+
+function parseExplainFields(fields: URLSearchParams): ExplainTraceRequest {
+  const [headers, service, via] = [fields.getAll('header'), fields.get('service'), fields.get('via')]
+  return {
+    kind: 'explain',
+    from: fields.get('from') ?? '',
+    to: fields.get('to') ?? '',
+    ...(headers.length > 0 && { headers }),
+    ...(service && { service }),
+    ...((via === 'loadBalancer' || via === 'nodePort') && { via }),
   }
 }

@@ -58,21 +58,34 @@ const stackGap = 14
 // The space around the diagram.
 const margin = 2
 
+/** The height that the text of each card was measured to need, by its ID. It exceeds the estimate with a large font. */
+type TextHeights = ReadonlyMap<string, number>
+
 /** Lays out a diagram for the available width. */
-export function layoutDiagram(diagram: TraceDiagram, width: number): DiagramLayout {
+export function layoutDiagram(
+  diagram: TraceDiagram,
+  width: number,
+  textHeights: TextHeights = new Map(),
+): DiagramLayout {
   const columnCount = Math.max(0, ...diagram.cards.map(({ column }) => column)) + 1
   const isWideEnough = columnCount * minWidth + (columnCount - 1) * minGap <= width - 2 * margin
   return isWideEnough && !diagram.isList
-    ? layoutLeftToRight(diagram, width, columnCount)
-    : layoutStacked(diagram, width)
+    ? layoutLeftToRight(diagram, width, columnCount, textHeights)
+    : layoutStacked(diagram, width, textHeights)
 }
 
-function layoutLeftToRight(diagram: TraceDiagram, width: number, columnCount: number): DiagramLayout {
+function layoutLeftToRight(
+  diagram: TraceDiagram,
+  width: number,
+  columnCount: number,
+  textHeights: TextHeights,
+): DiagramLayout {
   const room = width - 2 * margin
   // The gaps take the room that cards of the preferred width would leave, within limits. The cards share the rest.
   const gap = Math.min(maxGap, Math.max(minGap, (room - columnCount * preferredWidth) / Math.max(1, columnCount - 1)))
   const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (columnCount - 1)) / columnCount))
-  const cardHeight = minHeight + Math.max(0, ...diagram.cards.map((card) => extraTitleHeight(card, cardWidth)))
+  const estimate = minHeight + Math.max(0, ...diagram.cards.map((card) => extraTitleHeight(card, cardWidth)))
+  const cardHeight = Math.max(estimate, ...textHeights.values())
   const columns = columnsOf(diagram, columnCount)
   // Cards have a fixed `row` in the diagram of a DNS search list, one row per name. Otherwise each column is centred.
   const hasRows = diagram.cards.some(({ row }) => row !== undefined)
@@ -96,13 +109,15 @@ function layoutLeftToRight(diagram: TraceDiagram, width: number, columnCount: nu
   return { flow: 'across', width: usedWidth, height, ...withWires(diagram, placedCards, wirePathLeftToRight) }
 }
 
-function layoutStacked(diagram: TraceDiagram, width: number): DiagramLayout {
+function layoutStacked(diagram: TraceDiagram, width: number, textHeights: TextHeights): DiagramLayout {
   const placedCards = new Map<string, PlacedCard>()
   // Sort by row first, so that the cards of each query of a DNS search list stay together.
   const ordered = diagram.cards.toSorted((a, b) => (a.row ?? 0) - (b.row ?? 0) || a.column - b.column)
   let y = margin
   for (const card of ordered) {
-    const height = (card.isHighlighted ? minHeight : dimmedCardHeight) + extraTitleHeight(card, width - gutter - margin)
+    const estimate =
+      (card.isHighlighted ? minHeight : dimmedCardHeight) + extraTitleHeight(card, width - gutter - margin)
+    const height = Math.max(estimate, textHeights.get(card.id) ?? 0)
     placedCards.set(card.id, {
       card,
       x: gutter,

@@ -9,7 +9,7 @@ const service = (key, callers, url) => ({
   workloads: [ref('Deployment', key)],
   called: [{ ports: ['80/TCP'], callers }],
   entryPoints: url ? [{ url, host: 'a.test', path: '/' }] : [],
-  verdictsByUrl: { [url]: { verdict: 'reaches' } },
+  marks: [{ verdict: 'reaches' }],
 })
 const shop = [
   service('shop/web', [caller('shop/job', 'denied')], 'http://a.test/'),

@@ -9,13 +9,15 @@ import type { CallerGroup } from '@kubewire/analysis/internal'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
-import { printClient, printServiceHostPort } from '../engine/trace-request.ts'
+import {
+  type ExplainTraceRequest,
+  entryPointTrace,
+  printClient,
+  printServiceHostPort,
+} from '../engine/trace-request.ts'
 
 /** The client and destination of the trace that a click opens. An empty `from` is an external client. */
-export interface MapConnection {
-  readonly from: string
-  readonly to: string
-}
+export type MapConnection = Omit<ExplainTraceRequest, 'kind'>
 
 /** A line of text in a box: a Service, or one of its entry points from outside. */
 export interface BoxLine {
@@ -143,11 +145,11 @@ function groupServices(
 
 function callsFromOutside(service: SurveyedService): readonly Call[] {
   const outside: MapBox = { id: 'outside', kind: 'outside', lines: [{ text: 'outside' }] }
-  return service.entryPoints.map(({ url }) => ({
+  return service.entryPoints.map((entryPoint, at) => ({
     service,
     ownClientBox: outside,
-    verdict: service.verdictsByUrl[url]?.verdict ?? 'unknown',
-    connection: { from: '', to: url },
+    verdict: service.marks[at]?.verdict ?? 'unknown',
+    connection: entryPointTrace(service.ref, entryPoint),
   }))
 }
 
@@ -208,10 +210,10 @@ function nameLine({ ref, called: [firstPortGroup] }: SurveyedService): BoxLine {
   return { text: ref.name, connection }
 }
 
-function entryPointLines({ entryPoints, verdictsByUrl }: SurveyedService): readonly BoxLine[] {
-  return entryPoints.map(({ host, path, url }) => ({
-    text: `${host || 'any host'}${path}`,
-    verdict: verdictsByUrl[url]?.verdict ?? 'unknown',
-    connection: { from: '', to: url },
+function entryPointLines({ ref, entryPoints, marks }: SurveyedService): readonly BoxLine[] {
+  return entryPoints.map((entryPoint, at) => ({
+    text: `${entryPoint.host || 'any host'}${entryPoint.path}`,
+    verdict: marks[at]?.verdict ?? 'unknown',
+    connection: entryPointTrace(ref, entryPoint),
   }))
 }

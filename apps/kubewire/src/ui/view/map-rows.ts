@@ -20,7 +20,7 @@ export interface MapRows {
 
 /**
  * Returns the first `rowLimit` Services that match the filter. Every word of the filter must occur in the Service's
- * `namespace/name`, type, address, ports or entry point URLs. An entry point, such as an Ingress path or a node port,
+ * `namespace/name`, type, address, ports or entry points. An entry point, such as an Ingress path or a node port,
  * exposes a Service outside the cluster. The word `outside` matches every Service that has one.
  */
 export function selectMapRows(summary: ClusterSummary, filter: string, rowLimit: number): MapRows {
@@ -45,7 +45,7 @@ function matchesWords({ ref, type, address, ports, entryPoints }: MapService, wo
     type,
     address,
     ...ports,
-    ...entryPoints.map(({ url }) => `outside ${url}`),
+    ...entryPoints.map(({ url, host }) => `outside ${url} ${host}`),
   ]
   const text = texts.join('\n').toLowerCase()
   return words.every((word) => text.includes(word))

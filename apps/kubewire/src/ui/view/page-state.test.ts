@@ -94,10 +94,19 @@ describe('the page', () => {
     const { state, effects } = play([
       { kind: 'asked', traceRequest: tea },
       { kind: 'answered', sequenceNumber: 1, result },
-      { kind: 'loaded', summary: { ...summary, generation: 2, loadError: 'a file is gone' } },
+      { kind: 'loaded', summary: { ...summary, generation: 2 } },
     ])
     expect(effects).toEqual([{ kind: 'ask', sequenceNumber: 2, traceRequest: tea }, { kind: 'check' }])
-    expect(state).toMatchObject({ loadError: 'a file is gone', traceState: { kind: 'asking', previousResult: result } })
+    expect(state).toMatchObject({ traceState: { kind: 'asking', previousResult: result } })
+  })
+
+  test.each([
+    { kind: 'loaded', summary: { ...summary, loadError: 'a file is gone' } },
+    { kind: 'lost', message: 'a file is gone' },
+  ])('without the current input ($kind), no result remains and a late one is ignored', (event) => {
+    const answer = { kind: 'answered', sequenceNumber: 1, result }
+    const { state } = play([{ kind: 'asked', traceRequest: tea }, answer, event, answer])
+    expect(state).toMatchObject({ loadError: 'a file is gone', traceState: { kind: 'none' }, currentRequest: tea })
   })
 
   test('each form keeps what was typed into it', () => {

@@ -63,8 +63,10 @@ export interface PageState {
   readonly rowLimit: number
   /** The object in the open dialog. `text` is its YAML, once the worker has sent it. */
   readonly dialogObject: { readonly ref: ObjectRef; readonly text: string | undefined } | undefined
-  /** Why the input could not be loaded, so that the page is empty or out of date. */
+  /** Why the page does not have the current input. It then shows no view. */
   readonly loadError: string | undefined
+  /** An error of the worker that affects only part of the page. */
+  readonly workerError: string | undefined
 }
 
 /** A reply from the worker, or a user action. */
@@ -127,24 +129,22 @@ export const initialPageState: PageState = {
   rowLimit: mapPageSize,
   dialogObject: undefined,
   loadError: undefined,
+  workerError: undefined,
 }
 
 /** Applies one event to the state. */
 export function applyPageEvent(state: PageState, event: PageEvent): PageUpdate {
   switch (event.kind) {
-    case 'loaded': {
-      const next = { ...state, summary: event.summary, surveys: {}, loadError: event.summary.loadError }
-      // Run the current trace again, because its result may have changed with the input.
-      const retraced =
-        state.currentRequest === undefined ? { state: next, effects: [] } : startTrace(next, state.currentRequest)
-      return { state: retraced.state, effects: [...retraced.effects, { kind: 'check' }] }
-    }
+    case 'loaded':
+      return showInput(state, event.summary)
     case 'surveyed':
       return withoutEffects({ ...state, surveys: { ...state.surveys, [printRef(event.ref)]: event.survey } })
     case 'checked':
       return withoutEffects({ ...state, problems: event.problems, findings: event.findings })
+    case 'lost':
+      return withoutEffects(withoutResults(state, event.message))
     case 'failed':
-      return withoutEffects({ ...state, loadError: event.message })
+      return withoutEffects({ ...state, workerError: event.message })
     case 'moved':
       return navigate(state, event.pageLocation)
     case 'drafted':
@@ -161,7 +161,8 @@ export function applyPageEvent(state: PageState, event: PageEvent): PageUpdate {
         event.traceRequest,
       )
       const hash = printFragment({ view: 'path', traceRequest: event.traceRequest, selectedCardId: '' })
-      return { state: started.state, effects: [...started.effects, { kind: 'go', hash, addsHistoryEntry: true }] }
+      const addsHistoryEntry = state.view !== 'path' || !isCurrentRequest(state, event.traceRequest)
+      return { state: started.state, effects: [...started.effects, { kind: 'go', hash, addsHistoryEntry }] }
     }
     case 'answered':
       if (event.sequenceNumber !== state.sequenceNumber) return withoutEffects(state)
@@ -194,6 +195,23 @@ function withoutEffects(state: PageState): PageUpdate {
   return { state, effects: [] }
 }
 
+/** Asks again for all that is shown, because it may have changed with the input. */
+function showInput(state: PageState, summary: ClusterSummary): PageUpdate {
+  if (summary.loadError !== undefined) return withoutEffects(withoutResults({ ...state, summary }, summary.loadError))
+  const next = { ...state, summary, surveys: {}, loadError: undefined, workerError: undefined }
+  const { currentRequest, dialogObject } = state
+  const retraced = currentRequest === undefined ? withoutEffects(next) : startTrace(next, currentRequest)
+  const dialogEffects = dialogObject === undefined ? [] : [{ kind: 'read-object', ref: dialogObject.ref } as const]
+  return { state: retraced.state, effects: [...retraced.effects, ...dialogEffects, { kind: 'check' }] }
+}
+
+/** Drops every result, including that of a running trace. */
+function withoutResults(state: PageState, loadError: string): PageState {
+  const { surveys, problems, findings, traceState, dialogObject } = initialPageState
+  const sequenceNumber = state.sequenceNumber + 1
+  return { ...state, surveys, problems, findings, traceState, dialogObject, sequenceNumber, loadError }
+}
+
 function startTrace(state: PageState, traceRequest: TraceRequest): PageUpdate {
   const sequenceNumber = state.sequenceNumber + 1
   const previousResult = state.traceState.kind === 'answered' ? state.traceState.result : undefined
@@ -215,8 +233,10 @@ function navigate(state: PageState, pageLocation: PageLocation): PageUpdate {
   if (pageLocation.view !== 'path')
     return withoutEffects({ ...state, view: pageLocation.view, dialogObject: undefined })
   const next = { ...state, view: 'path', selectedCardId: pageLocation.selectedCardId, dialogObject: undefined } as const
-  const isSame = state.currentRequest !== undefined && isSameRequest(state.currentRequest, pageLocation.traceRequest)
-  return isSame ? withoutEffects(next) : startTrace(next, pageLocation.traceRequest)
+  const { traceRequest } = pageLocation
+  if (!isCurrentRequest(state, traceRequest)) return startTrace(next, traceRequest)
+  // The form may have been edited since.
+  return withoutEffects({ ...next, formTab: traceRequest.kind, drafts: withDraft(state.drafts, traceRequest) })
 }
 
 // Selects a card. This replaces the current history entry, so that Back leads to the previous trace.
@@ -231,9 +251,10 @@ function withDraft(drafts: TraceDrafts, traceRequest: TraceRequest): TraceDrafts
   return { ...drafts, [traceRequest.kind]: traceRequest }
 }
 
-function isSameRequest(a: TraceRequest, b: TraceRequest): boolean {
+function isCurrentRequest({ currentRequest }: PageState, traceRequest: TraceRequest): boolean {
   return (
-    printFragment({ view: 'path', traceRequest: a, selectedCardId: '' }) ===
-    printFragment({ view: 'path', traceRequest: b, selectedCardId: '' })
+    currentRequest !== undefined &&
+    printFragment({ view: 'path', traceRequest: currentRequest, selectedCardId: '' }) ===
+      printFragment({ view: 'path', traceRequest, selectedCardId: '' })
   )
 }

@@ -1,6 +1,7 @@
 // Autocompletion for the web UI's trace forms, in which the user describes a connection, query or request to simulate.
 // Lists the possible values of a field, and ranks them against the typed text.
 
+import type { MapEntryPoint } from '../engine/entry-points.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 
 /** One entry of the completion list. */
@@ -29,7 +30,7 @@ export function listSuggestions(summary: ClusterSummary, field: SuggestField): r
       return (summary.clients ?? []).map((value) => ({ value, hint: value.split('/')[0] ?? '' }))
     case 'target':
       return [
-        ...listSuggestions(summary, 'url'),
+        ...entryPointSuggestions(summary, () => true),
         ...summary.services.map(({ ref, type, firstPort = 80 }) => ({
           value: `${ref.name}.${ref.namespace}:${firstPort}`,
           hint: type,
@@ -60,11 +61,19 @@ export function listSuggestions(summary: ClusterSummary, field: SuggestField): r
           }),
         )
     case 'url':
-      // `entryPoints` are the ways to reach a Service from outside, such as an Ingress path or a node port.
-      return summary.services.flatMap(({ entryPoints, ref }) =>
-        entryPoints.map(({ url }) => ({ value: url, hint: `${ref.namespace}/${ref.name}` })),
-      )
+      return entryPointSuggestions(summary, ({ isStream }) => !isStream)
   }
+}
+
+/** Suggests the destination of each entry point, such as an Ingress path or a node port, once. */
+function entryPointSuggestions(
+  { services }: ClusterSummary,
+  isWanted: (entryPoint: MapEntryPoint) => boolean,
+): readonly Suggestion[] {
+  return services.flatMap(({ entryPoints, ref }) => {
+    const urls = new Set(entryPoints.filter(isWanted).map(({ url }) => url))
+    return [...urls].map((value) => ({ value, hint: `${ref.namespace}/${ref.name}` }))
+  })
 }
 
 /**

@@ -21,6 +21,7 @@ import {
 import { planServiceCall } from '../web/controller-service.ts'
 import { listSideEntries, unlessSideEntryAdmits } from '../web/side-entries.ts'
 import { throughHeadless } from './address-step.ts'
+import { chosenEntryPoint } from './chosen-entry-point.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
 /**
@@ -76,6 +77,8 @@ export function runNamedServiceStep(
   )
   const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
   if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
+  const via = chosenEntryPoint(context.options)
+  if (via && listServiceEntryPoints(service, servicePort).some(({ kind }) => kind === via)) return planCall({ via })
   const plan = entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
   if (servicePort === undefined || service.spec?.type !== 'LoadBalancer') return plan
   const connection = { port: servicePort.port, protocol: servicePort.protocol ?? 'TCP', clientIp: from.ip }

@@ -10,6 +10,7 @@ import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, unknownHop } from '../hop.ts'
 import { nginxAnnotationPrefix } from '../ingress/ingress-rules.ts'
 import type { Question } from '../read-question.ts'
+import { chosenEntryPoint } from '../service/chosen-entry-point.ts'
 import { type FollowedPath, listPublications, type Publication } from './publications.ts'
 
 /** One network path that a client could try, with its result. */
@@ -34,7 +35,8 @@ export function doubtfulPath(doubt: Doubt): NetworkPath {
 
 /**
  * Returns a path for each Ingress or route rule that refers to the Service's `port`, and an `unknown` path for anything
- * else that may send traffic to the Service. Returns no paths if the Service has no such port.
+ * else that may send traffic to the Service. Returns no paths if the Service has no such port, or the client is restricted
+ * to one of the Service's own entry points.
  *
  * @param port - The name or number of one Service port, or an empty string for all ports.
  * @param simulateRequest - Simulates a rule's sample request. Returns its hops, and the backends that may receive it.
@@ -45,6 +47,7 @@ export function findPublishedPaths(
   port: string,
   simulateRequest: (question: Question) => FollowedPath,
 ): readonly NetworkPath[] {
+  if (chosenEntryPoint(context.options) !== undefined) return []
   const name = printRef(refOf(service, 'Service'))
   const servicePort = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
   const rules = listPublications(context.input).filter((one) => printRef(one.service) === name)

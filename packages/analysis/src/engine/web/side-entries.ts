@@ -68,7 +68,9 @@ function sideEntryHop({ what, ranges }: Hop, { service, address: { ip } }: SideE
   const field = ip ? 'spec.externalIPs' : 'spec.type'
   const message = `the client may connect to ${ip ? `the external IP ${ip.text}` : 'a node port'} of Service ${keyOf(service)}`
   const nodePortFix =
-    service.spec?.type === 'LoadBalancer' ? 'set allocateLoadBalancerNodePorts: false' : 'make it a ClusterIP Service'
+    service.spec?.type === 'LoadBalancer'
+      ? 'set allocateLoadBalancerNodePorts: false and remove each nodePort'
+      : 'make it a ClusterIP Service'
   const hop = unknownHop('service', {
     what: `${what}, but ${message}`,
     message,

@@ -11,7 +11,7 @@ export const nodePortBypassesRanges: LintRule = {
   summary: 'loadBalancerSourceRanges are set while node ports stay open',
   docs:
     '`loadBalancerSourceRanges` restricts only the load balancer IPs, not the node ports. Set ' +
-    '`allocateLoadBalancerNodePorts: false` if the load balancer does not need node ports, or restrict access to ' +
+    '`allocateLoadBalancerNodePorts: false` and remove each `nodePort` if the load balancer does not need node ports, or restrict access to ' +
     'the nodes.',
   example: `apiVersion: v1
 kind: Service
@@ -27,7 +27,7 @@ spec: {type: LoadBalancer, loadBalancerSourceRanges: [203.0.113.0/24], ports: [{
       finding(
         service,
         'spec.loadBalancerSourceRanges',
-        'the node ports are open to any client that can reach a node; allocateLoadBalancerNodePorts: false closes them',
+        'the node ports are open to any client that can reach a node; to close them, set allocateLoadBalancerNodePorts: false and remove each nodePort',
       ),
     )
   },

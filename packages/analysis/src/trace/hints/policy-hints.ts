@@ -12,6 +12,11 @@ import { planEndpointArrival } from '../../engine/plan.ts'
 import { servicesWithAddress } from '../../engine/service/service-addresses.ts'
 import type { Input } from '../../input/input.ts'
 
+/** A step about a NetworkPolicy. */
+export interface PolicyStep extends Explanation {
+  readonly where: 'denied' | 'not evaluated'
+}
+
 /**
  * Returns a step for the printed trace if a policy denies the packet or might, and an empty list otherwise.
  *
@@ -22,7 +27,7 @@ export function networkPolicyHints(
   input: Input,
   sentPacket: Packet,
   packetsAfterNat: readonly Outcome['packet'][],
-): readonly Explanation[] {
+): readonly PolicyStep[] {
   // Nothing can deny the packet if the input has no policies. `partial` is set if RBAC hid some objects, which may be
   // policies.
   if (input.partial === undefined && !input.objects.some(({ kind }) => kind?.endsWith('Policy'))) return []

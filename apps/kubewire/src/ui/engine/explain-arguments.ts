@@ -1,0 +1,22 @@
+// Translates the page's end-to-end trace into the arguments of `explain`, as `kubewire explain` passes them.
+
+import type { Question } from '@kubewire/analysis'
+import type { EntryPointOptions } from '@kubewire/analysis/internal/ui'
+import type { ClusterDocument } from '../cluster-document.ts'
+import { proxySettingsOf } from './engine-context.ts'
+import type { ExplainTraceRequest } from './trace-request.ts'
+
+export function explainOptionsOf({ flags, isComplete = false }: ClusterDocument): EntryPointOptions {
+  const { ingressOptions: ingress = {}, corefile } = flags
+  return { isComplete, ingress, proxy: proxySettingsOf(flags, ''), corefile, syntax: 'command' }
+}
+
+export function explainArgumentsOf(
+  document: ClusterDocument,
+  { from, to, headers = [], via }: ExplainTraceRequest,
+): readonly [Question, EntryPointOptions] {
+  // `to` is `[METHOD] DESTINATION`, so the destination is the last word.
+  const [destination = '', method = 'GET'] = to.split(/\s+/).reverse()
+  const question = { from, to: destination, method, headers, namespace: document.namespace ?? '' }
+  return [question, { ...explainOptionsOf(document), via }]
+}

@@ -1,0 +1,9 @@
+// The internal entry point for the web UI, which draws the details of the commands' traces. These exports are not
+// public API, and may change in any release.
+
+export type { EntryPointOptions } from './engine/service/chosen-entry-point.ts'
+export { buildInput } from './input/build-input.ts'
+export { regexExample } from './layers/regex-example.ts'
+export { traceLookup } from './trace/explain-dns.ts'
+export { traceRequest } from './trace/explain-ingress.ts'
+export { traceConnection } from './trace/explain-proxy.ts'

@@ -1,0 +1,206 @@
+// The map's entry points, the page's advice, and its use with a keyboard or a small window.
+
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { startBrowser, whyNoBrowser } from './browser.ts'
+import { app, createDirectory, examples, heading, site, startUi, traceLink, useBrowser } from './session.ts'
+
+const toTea = traceLink('connection', { from: '192.0.2.99', to: 'service/shop/tea' })
+const explainTea = traceLink('explain', { from: 'pod/shop/toolbox', to: 'http://tea' })
+
+describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
+  const session = useBrowser()
+
+  async function open(link, files) {
+    const ui = await startUi(files ? createDirectory(files).path : `${examples}/shop`, '-f', '.')
+    await session.page.goto(`${ui.url}${link}`)
+    return { page: session.page, base: ui.base }
+  }
+  const entryPointsOf = (name) =>
+    session.page
+      .locator('.row', { has: session.page.getByRole('button', { name: `Show Service shop/${name}`, exact: true }) })
+      .locator('.ways a')
+  async function marksOf(name) {
+    await session.page.locator('.map-canvas').waitFor()
+    return entryPointsOf(name).allTextContents()
+  }
+  const focused = () => session.page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.tagName')
+
+  describe('map', () => {
+    test('lists the open node port of a restricted load balancer, and finds it by its number', async () => {
+      const { page } = await open('#map')
+      expect(await marksOf('partner')).toEqual(['◐load balancer → 80source ranges', '✓node port 30083 → 80'])
+      await page.getByRole('searchbox').fill('30083')
+      await page.getByText(/^1 of \d+ Services/).waitFor()
+      await entryPointsOf('partner').last().click()
+      await heading(page, /^The configuration allows it/)
+      await page.goBack()
+      await entryPointsOf('partner').first().click()
+      await heading(page, /^Not known: only 198\.51\.100\.0\/24 may connect/)
+    })
+
+    test('gives each entry point its own verdict, and shows no assumed node port', async () => {
+      const ports = 'ports: [{port: 80, targetPort: 8080}]'
+      const internal = app('web', `type: LoadBalancer\n  loadBalancerClass: internal\n  ${ports}`)
+      const both = app('both', `type: NodePort\n  externalIPs: [203.0.113.5, '2001:db8::5']\n  ${ports}`)
+      await open('#map', { 'all.yaml': internal + both + site('shop') })
+      expect(await marksOf('web')).toEqual(['✓shop.example.org/', '✕internal load balancer → 80', '✓node port → 80'])
+      const [nodePort, ipv4, ipv6] = await marksOf('both')
+      expect([nodePort, ipv4, ipv6.slice(1)]).toEqual(['✓node port → 80', '✓203.0.113.5 → 80', '2001:db8::5 → 80'])
+    })
+
+    test("explains a canary with the canary's header", async () => {
+      const { page } = await open('#map')
+      expect(await marksOf('tea-next')).toContain('✓shop.example.org/canary')
+      await entryPointsOf('tea-next').filter({ hasText: 'shop.example.org' }).click()
+      await page.locator('.card', { hasText: 'Service shop/tea-next' }).first().waitFor()
+      expect(await page.getByRole('textbox', { name: 'Header' }).inputValue()).toBe('X-Preview: always')
+    })
+
+    test('says why a URL that redirects is not known to reach its Service', async () => {
+      const { page } = await open('#map')
+      await entryPointsOf('tea').filter({ hasText: '?old.example.org' }).click()
+      await heading(page, /^Does not reach Service shop\/tea: answers 301/)
+      expect(await page.locator('.verdict-line.is-good').count()).toBe(0)
+    })
+  })
+
+  describe('traces', () => {
+    test('the filter chains that a packet passes are taken', async () => {
+      const { page } = await open(toTea)
+      await heading(page, 'Reaches one of 3 endpoints')
+      const taken = await page.locator('.card.is-lit .card-title').allTextContents()
+      expect(taken).toEqual(expect.arrayContaining(['KUBE-FORWARD', 'KUBE-PROXY-FIREWALL', 'KUBE-EXTERNAL-SERVICES']))
+    })
+
+    test('no plugin answers a name that every plugin passes on', async () => {
+      const { page } = await open(traceLink('name', { name: 'tea' }))
+      await heading(page, /SERVFAIL/)
+      expect(await page.locator('.card.is-plugin .card-note').allTextContents()).not.toContain('answers')
+    })
+
+    test('advice names no flag of another command', async () => {
+      const prefix = 'nginx.ingress.kubernetes.io'
+      const sites =
+        site('login', `${prefix}/auth-url: 'http://sso.test/'`) +
+        site('office', `${prefix}/allowlist-source-range: 10.0.0.0/8`)
+      const { page, base } = await open('#map', { 'all.yaml': app('web') + sites })
+      for (const link of [
+        traceLink('explain', { from: 'deploy/shop/web', to: 'http://api' }),
+        traceLink('explain', { to: 'http://login.example.org/' }),
+        traceLink('explain', { to: 'http://office.example.org/' }),
+        traceLink('explain', { to: 'svc/shop/web:80' }),
+        traceLink('explain', { from: 'no such/client/at/all', to: 'http://web' }),
+        traceLink('name', { name: 'web' }),
+        traceLink('url', { url: 'http://login.example.org/', header: 'nonsense' }),
+      ]) {
+        await page.goto('about:blank')
+        await page.goto(`${base}${link}`)
+        await page.locator('.verdict-line').waitFor()
+        expect(await page.locator('.path-view').innerText()).not.toMatch(/--[a-z]|-H /)
+      }
+    })
+
+    test('URL suggests only what it accepts', async () => {
+      const { page } = await open('#map')
+      await page.locator('.row').first().waitFor()
+      await page.keyboard.press('u')
+      await page.keyboard.type('shop')
+      const choices = await page.locator('.choice:visible').allTextContents()
+      expect(choices).not.toEqual([])
+      await page.locator('#ask-url').fill('svc')
+      expect([...choices, ...(await page.locator('.choice:visible').allTextContents())]).toEqual(
+        choices.map(() => expect.stringMatching(/^https?:\/\//)),
+      )
+    })
+
+    test('the advice on an open node port removes its finding', async () => {
+      const { path, edit } = createDirectory('shop')
+      const { page } = session
+      await page.goto(`${(await startUi(path, '-f', '.')).url}#findings`)
+      const finding = page.locator('.finding', { hasText: 'node-port-bypasses-ranges' })
+      expect(await finding.innerText()).toMatch(/allocateLoadBalancerNodePorts: false and remove each nodePort/)
+      edit('30-shop-services.yaml', ', nodePort: 30083 }', ' }\n  allocateLoadBalancerNodePorts: false')
+      await finding.waitFor({ state: 'detached' })
+      await page.locator('.finding').first().waitFor()
+      expect(await page.locator('.finding.is-error').count()).toBe(0)
+    })
+
+    test('a repeated trace adds no history entry, and Back restores the form with the trace', async () => {
+      const { page } = await open(explainTea)
+      await heading(page, /^The configuration allows it/)
+      const length = await page.evaluate('history.length')
+      await page.getByRole('button', { name: 'Trace', exact: true }).click()
+      expect(await page.evaluate('history.length')).toBe(length)
+      await page.getByRole('link', { name: 'Map', exact: true }).click()
+      await page.locator('#ask-target').fill('http://coffee')
+      await page.goBack()
+      await heading(page, /^The configuration allows it/)
+      expect(await page.locator('#ask-target').inputValue()).toBe('http://tea')
+    })
+
+    test('a click on a step brings its rules into the window', async () => {
+      const { page } = await open(toTea)
+      await page.setViewportSize({ width: 1280, height: 600 })
+      await page.locator('.card', { hasText: 'KUBE-SERVICES' }).first().click()
+      await page.locator('.inspector h2', { hasText: 'KUBE-SERVICES' }).waitFor()
+      await expect.poll(async () => (await page.locator('.inspector .line').first().boundingBox()).y).toBeLessThan(560)
+    })
+  })
+
+  describe('keyboard', () => {
+    test('"Skip to the content" keeps the trace', async () => {
+      const { page } = await open(explainTea)
+      await heading(page, /^The configuration allows it/)
+      await page.keyboard.press('Tab')
+      await page.keyboard.press('Enter')
+      expect([page.url(), await focused()]).toEqual([expect.stringContaining(explainTea), 'MAIN'])
+    })
+
+    test('closing a dialog returns to its button, also after a change of the files', async () => {
+      const { path, edit } = createDirectory({ 'web.yaml': app('web') })
+      const { page } = session
+      const link = traceLink('explain', { from: 'deploy/shop/web', to: 'http://web:81' })
+      await page.goto(`${(await startUi(path, '-f', '.')).url}${link}`)
+      await page.locator('.inspector').getByRole('button', { name: 'Show Service shop/web' }).focus()
+      for (const port of [80, 9090]) {
+        await page.keyboard.press('Enter')
+        if (port !== 80) edit('web.yaml', 'port: 80', `port: ${port}`)
+        await page.getByRole('dialog').getByText(`port: ${port}`).waitFor()
+        await page.keyboard.press('Escape')
+        await expect.poll(focused).toBe('Show Service shop/web')
+      }
+    })
+
+    test('Enter closes the suggestions', async () => {
+      const { page } = await open('#map')
+      await page.locator('.row').first().waitFor()
+      await page.keyboard.press('n')
+      await page.keyboard.type('tea')
+      await page.getByRole('listbox').waitFor()
+      await page.keyboard.press('Enter')
+      await page.locator('.verdict-line').waitFor()
+      expect(await page.getByRole('listbox').count()).toBe(0)
+    })
+  })
+
+  describe('layout', () => {
+    test('the tabs stay inside their card at 360 pixels', async () => {
+      await session.page.setViewportSize({ width: 360, height: 740 })
+      const { page } = await open('#map')
+      const [tab, tabs] = [await page.locator('.tab').last().boundingBox(), await page.locator('.tabs').boundingBox()]
+      const card = await page.locator('.ask').boundingBox()
+      expect(card.x + card.width - tab.x - tab.width).toBeGreaterThanOrEqual(tabs.x - card.x)
+    })
+
+    test.each([360, 1280])('cards grow with large text at %i pixels', async (width) => {
+      const browser = await startBrowser(['--blink-settings=minimumFontSize=22'])
+      onTestFinished(() => browser.close())
+      const page = await browser.newPage({ viewport: { width, height: 800 } })
+      await page.goto(`${(await startUi(examples, '-f', 'shop')).url}${toTea}`)
+      await page.locator('.card').first().waitFor()
+      const cutTexts = (parts) =>
+        parts.filter((one) => one.scrollHeight > one.clientHeight + 2).map((one) => one.textContent)
+      expect(await page.locator('.card, .card-label, .card-note').evaluateAll(cutTexts)).toEqual([])
+    })
+  })
+})
