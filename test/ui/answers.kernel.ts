@@ -74,7 +74,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page and the command line agree
       const verdict = await page.locator('.verdict').innerText()
       const check = (value) => expect.soft(value, words.slice(1).join(' '))
       if (tone === 'refused') {
-        check(verdict).toContain(/one of .*/.exec(stderr)[0])
+        check(verdict).toContain(/one of (.*)/.exec(stderr)[1])
         continue
       }
       const json = JSON.parse(stdout)

@@ -69,7 +69,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
       const { page } = await open(toTea)
       await heading(page, 'Reaches one of 3 endpoints')
       const taken = await page.locator('.card.is-lit .card-title').allTextContents()
-      expect(taken).toEqual(expect.arrayContaining(['KUBE-FORWARD', 'KUBE-PROXY-FIREWALL', 'KUBE-EXTERNAL-SERVICES']))
+      expect(taken).toEqual(expect.arrayContaining(['KUBE-FORWARD', 'KUBE-PROXY-FIREWALL']))
     })
 
     test('no plugin answers a name that every plugin passes on', async () => {

@@ -14,20 +14,23 @@ export interface TokenStore {
 /** Takes the token out of the address bar. */
 export function takeToken(): TokenStore {
   const printed = new URLSearchParams(location.search).get('token')
+  // The tab may be reloaded before the server has accepted the token.
+  if (printed !== null) unlessBlocked(() => sessionStorage.setItem(storageKey, printed))
   history.replaceState(null, '', location.pathname + location.hash)
+  const own = printed ?? unlessBlocked(() => sessionStorage.getItem(storageKey))
   return {
     candidates: () =>
-      [...new Set([printed, withStorage((storage) => storage.getItem(storageKey))])].filter(
+      [...new Set([own, unlessBlocked(() => localStorage.getItem(storageKey))])].filter(
         (one) => typeof one === 'string',
       ),
-    remember: (token) => withStorage((storage) => storage.setItem(storageKey, token)),
+    remember: (token) => unlessBlocked(() => localStorage.setItem(storageKey, token)),
   }
 }
 
 /** A browser that blocks site data throws, and then only the printed URL works. */
-function withStorage<T>(use: (storage: Storage) => T): T | undefined {
+function unlessBlocked<T>(useStorage: () => T): T | undefined {
   try {
-    return use(localStorage)
+    return useStorage()
   } catch {
     return undefined
   }
