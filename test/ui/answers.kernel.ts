@@ -131,7 +131,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page and the command line agree
     return compare(createDirectory(files).path, ['-R', '-f', '.'], traces)
   })
 
-  test("with a second controller, whose class and Gateway lack the first one's allow list", () => {
+  test("with a second controller, whose class and Gateway lack the first one's allow list", async () => {
     const office = { 'whitelist-source-range': '10.0.0.0/8' }
     const objects = [
       [ingressClass('nginx'), controller('ingress-nginx', { args: [], settings: office })],
@@ -151,6 +151,27 @@ describe.skipIf(whyNoBrowser !== undefined)('the page and the command line agree
       ['url', { url }, tone],
       ['explain', { from: '203.0.113.9', to: url }, tone],
     ])
+    await compare(createDirectory(files).path, ['-f', '.'], traces)
+    await session.page.getByRole('link', { name: 'Map', exact: true }).click()
+    await session.page.locator('.map-canvas').waitFor()
+    const marks = await session.page.locator('.ways a').allTextContents()
+    expect(marks).toEqual(
+      expect.arrayContaining(['◐first.example.org/source ranges', '✓second.example.org/', '✓web.test/']),
+    )
+  })
+
+  test('with a password in a Secret, which the page does not get', () => {
+    const prefix = 'nginx.ingress.kubernetes.io'
+    const files = {
+      'web.yaml': app('web') + site('staff', `${prefix}/auth-type: basic, ${prefix}/auth-secret: users`),
+      'users.yaml': `{apiVersion: v1, kind: Secret, metadata: {name: users, namespace: shop}, stringData: {auth: 'ann:{PLAIN}tea'}}`,
+    }
+    const [url, header] = ['http://staff.example.org/', `Authorization: Basic ${btoa('ann:tea')}`]
+    const traces = [
+      ['explain', { to: url }, 'plain'],
+      ['explain', { to: url, header }, 'plain'],
+      ['url', { url, header }, 'plain'],
+    ]
     return compare(createDirectory(files).path, ['-f', '.'], traces)
   })
 

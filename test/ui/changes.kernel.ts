@@ -27,6 +27,13 @@ const withValues = {
   'prod.yaml': 'port: 80',
 }
 const environment = (source) => ({ 'kubewire.yaml': `environments: {prod: {sources: [${source}]}}` })
+const withDependency = {
+  ...environment('{chart: apps/chart}'),
+  '.git/HEAD': '',
+  'apps/chart/Chart.yaml': `{apiVersion: v2, name: all, version: 1.0.0, dependencies: [{name: web, version: 1.0.0, repository: 'file://../../web'}]}`,
+  'web/Chart.yaml': chart['chart/Chart.yaml'],
+  'web/templates/web.yaml': app('web'),
+}
 
 describe.skipIf(whyNoBrowser !== undefined)('a change', () => {
   const session = useBrowser()
@@ -55,6 +62,7 @@ describe.skipIf(whyNoBrowser !== undefined)('a change', () => {
     ],
     ['a named template below the directory', withHelper, '-R -f .', 'chart/templates/_ports.tpl'],
     ['a values file', withValues, '-f chart --values prod.yaml', 'prod.yaml'],
+    ["an environment's local dependency", withDependency, '', 'web/templates/web.yaml'],
     ["a kustomization's base", overlay, '-k overlay', 'base/web.yaml'],
     ['a base outside the directory', { ...overlay, '.git/HEAD': '' }, '-R -f overlay', 'base/web.yaml'],
     ["an environment's base", { ...overlay, ...environment('{kustomization: overlay}') }, '', 'base/web.yaml'],

@@ -54,7 +54,7 @@ interface UiServer {
   readonly url: string
   readonly base: string
   readonly port: string
-  stop(): Promise<unknown>
+  stop(): Promise<void>
 }
 
 /** Creates a directory for one test, with a copy of an example or with these files. */
@@ -77,6 +77,13 @@ export function createDirectory(content: string | Record<string, string>): Direc
 
 /** Starts the server for one test. */
 export async function startUi(cwd: string, ...args: string[]): Promise<UiServer> {
+  const server = await startSharedUi(cwd, ...args)
+  onTestFinished(server.stop)
+  return server
+}
+
+/** Starts a server that the caller must stop. */
+export async function startSharedUi(cwd: string, ...args: string[]): Promise<UiServer> {
   const program = await startDaemon({
     daemon: 'kubewire',
     args: ['ui', ...args],
@@ -84,9 +91,8 @@ export async function startUi(cwd: string, ...args: string[]): Promise<UiServer>
     env: { KUBECONFIG: join(cwd, 'none') },
     isReady: ({ output }) => /^http:\S+\n/m.test(output()),
   })
-  onTestFinished(async () => void (await program.stop()))
   const url = /^http:\S+/m.exec(program.output())?.[0] ?? ''
-  return { url, base: url.replace(/\?.*/, ''), port: new URL(url).port, stop: () => program.stop() }
+  return { url, base: url.replace(/\?.*/, ''), port: new URL(url).port, stop: async () => void (await program.stop()) }
 }
 
 /** Returns the URL fragment of a trace. */

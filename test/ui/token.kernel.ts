@@ -45,6 +45,15 @@ describe.skipIf(whyNoBrowser !== undefined)('the token', () => {
     await heading(other, 'Answers 10.96.10.1')
   })
 
+  test('a reload before the first response keeps it', async () => {
+    const { page } = session
+    await page.route('**/generation?*', () => {})
+    await page.goto(`${(await startUi(examples, '-f', 'shop')).url}${tea}`)
+    await page.unrouteAll()
+    await page.reload()
+    await heading(page, 'Answers 10.96.10.1')
+  })
+
   test('two servers work side by side, each with its own', async () => {
     const { page } = session
     const [shop, ci] = [await startUi(examples, '-f', 'shop'), await startUi(examples, '-f', 'ci/manifests')]

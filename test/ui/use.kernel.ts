@@ -1,17 +1,32 @@
 // The map's entry points, the page's advice, and its use with a keyboard or a small window.
 
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { startBrowser, whyNoBrowser } from './browser.ts'
-import { app, createDirectory, examples, heading, site, startUi, traceLink, useBrowser } from './session.ts'
+import {
+  app,
+  createDirectory,
+  examples,
+  heading,
+  site,
+  startSharedUi,
+  startUi,
+  traceLink,
+  useBrowser,
+} from './session.ts'
 
 const toTea = traceLink('connection', { from: '192.0.2.99', to: 'service/shop/tea' })
 const explainTea = traceLink('explain', { from: 'pod/shop/toolbox', to: 'http://tea' })
 
 describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
   const session = useBrowser()
+  let shop
+  beforeAll(async () => {
+    shop = await startSharedUi(examples, '-f', 'shop')
+    return shop.stop
+  })
 
   async function open(link, files) {
-    const ui = await startUi(files ? createDirectory(files).path : `${examples}/shop`, '-f', '.')
+    const ui = files ? await startUi(createDirectory(files).path, '-f', '.') : shop
     await session.page.goto(`${ui.url}${link}`)
     return { page: session.page, base: ui.base }
   }
@@ -36,6 +51,17 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
       await page.goBack()
       await entryPointsOf('partner').first().click()
       await heading(page, /^Not known: only 198\.51\.100\.0\/24 may connect/)
+      // The advice is to enter an address, which then tries the same entry point. A Pod uses the cluster IP.
+      for (const [client, verdict] of [
+        ['203.0.113.9', /^Fails/],
+        ['198.51.100.7', /^The configuration allows it/],
+        ['203.0.113.9', /^Fails/],
+        ['pod/shop/toolbox', /^The configuration allows it/],
+      ]) {
+        await page.locator('#ask-source').fill(client)
+        await page.keyboard.press('Enter')
+        await heading(page, verdict)
+      }
     })
 
     test('gives each entry point its own verdict, and shows no assumed node port', async () => {
@@ -65,11 +91,15 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
   })
 
   describe('traces', () => {
-    test('the filter chains that a packet passes are taken', async () => {
-      const { page } = await open(toTea)
+    test.each([
+      ['pod/shop/toolbox', []],
+      // KUBE-FORWARD accepts a masqueraded packet.
+      ['192.0.2.99', ['KUBE-SERVICES', 'KUBE-EXTERNAL-SERVICES']],
+    ])('the filter chains that a packet from %s passes are taken', async (from, notTaken) => {
+      const { page } = await open(traceLink('connection', { from, to: 'service/shop/tea' }))
       await heading(page, 'Reaches one of 3 endpoints')
-      const taken = await page.locator('.card.is-lit .card-title').allTextContents()
-      expect(taken).toEqual(expect.arrayContaining(['KUBE-FORWARD', 'KUBE-PROXY-FIREWALL']))
+      const dimmed = page.locator('.card[data-id^="filter "]:not(.is-lit) .card-title')
+      expect(await dimmed.allTextContents()).toEqual(notTaken)
     })
 
     test('no plugin answers a name that every plugin passes on', async () => {
@@ -196,7 +226,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
       const browser = await startBrowser(['--blink-settings=minimumFontSize=22'])
       onTestFinished(() => browser.close())
       const page = await browser.newPage({ viewport: { width, height: 800 } })
-      await page.goto(`${(await startUi(examples, '-f', 'shop')).url}${toTea}`)
+      await page.goto(`${shop.url}${toTea}`)
       await page.locator('.card').first().waitFor()
       const cutTexts = (parts) =>
         parts.filter((one) => one.scrollHeight > one.clientHeight + 2).map((one) => one.textContent)

@@ -13,6 +13,7 @@ const rewordings: readonly (readonly [command: RegExp, page: string])[] = [
   [/pass (--[\w-]+=)/g, 'start kubewire ui with $1'],
   [/--client pod\/NAMESPACE\/NAME applies/g, 'a client such as pod/NAMESPACE/NAME applies'],
   [/\(--node selects another\)/g, '(the Node field selects another)'],
+  [/ \(--node-address\)/g, ''],
   [/; (?:choose one with --gateway|use --gateway to trace .*)/g, ''],
   [/expected --from with /g, 'expected '],
   [/expected --from /g, 'expected a client such as '],

@@ -42,7 +42,8 @@ async function traceEndToEnd(context: EngineContext, request: ExplainTraceReques
   const diagnosis = await explain(context.wholeInput, ...explainArgumentsOf(context.document, request))
   const destination = via === undefined ? to : `the ${entryPointNames[via]} of ${to}`
   const result = buildEndToEndResult(from, destination, await withCausePosition(context, diagnosis))
-  const { reason } = service === undefined ? {} : markEntryPoint(context, request, diagnosis)
+  // The marks on the map are for a client on the internet.
+  const { reason } = service === undefined || from !== '' ? {} : markEntryPoint(context, request, diagnosis)
   if (reason === undefined) return result
   const remarks = [`Its mark on the map: ${reason}`, ...result.remarks]
   if (diagnosis.verdict !== 'reaches') return { ...result, remarks }

@@ -49,9 +49,10 @@ export function createExplainFields(combobox: MakeCombobox, onChange: () => void
     read: () => {
       const typed = { kind: 'explain', from: from.input.value.trim(), to: to.input.value.trim() } as const
       const headers = header.read()
-      // The trace of an entry point has more than these fields, which applies until the destination or header is edited.
-      const isSameDestination = typed.to === shown?.to && headers[0] === shown.headers?.[0]
-      return isSameDestination ? { ...shown, ...typed } : { ...typed, headers }
+      // The trace of an entry point has more than these fields. That applies until the destination or header is edited,
+      // or the client is a Pod or workload.
+      const isSameEntryPoint = typed.to === shown?.to && headers[0] === shown.headers?.[0] && !typed.from.includes('/')
+      return isSameEntryPoint ? { ...shown, ...typed } : { ...typed, headers }
     },
     show: ({ explain: draft }) => {
       shown = draft

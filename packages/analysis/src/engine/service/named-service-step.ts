@@ -72,13 +72,13 @@ export function runNamedServiceStep(
       protocol: protocol ?? servicePort?.protocol ?? 'TCP',
       ...address,
     })
+  const via = chosenEntryPoint(context.options)
+  if (via && listServiceEntryPoints(service, servicePort).some(({ kind }) => kind === via)) return planCall({ via })
   const entryPoints = listServiceEntryPoints(service, servicePort).filter(
     (one) => one.kind !== 'nodePort' || !one.isBehindLoadBalancer,
   )
   const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
   if (hasClusterIpAccess || entryPoints.length === 0) return planCall({ via: 'clusterIP' })
-  const via = chosenEntryPoint(context.options)
-  if (via && listServiceEntryPoints(service, servicePort).some(({ kind }) => kind === via)) return planCall({ via })
   const plan = entryPoints.map(addressOfEntryPoint).map(planCall).reduce(withFallback)
   if (servicePort === undefined || service.spec?.type !== 'LoadBalancer') return plan
   const connection = { port: servicePort.port, protocol: servicePort.protocol ?? 'TCP', clientIp: from.ip }
