@@ -50,6 +50,7 @@ const name = { kind: 'name', type: 'A', client: '' } as const
 const url = { kind: 'url', method: 'GET', headers: [] } as const
 
 describe('a question to the engine', () => {
+  const untilForwardChain = ['FORWARD', 'KUBE-PROXY-FIREWALL', 'KUBE-FORWARD']
   test.each<readonly [string, TraceRequest, string, string, readonly string[]]>([
     [
       'a name goes through the plugins to its address',
@@ -77,8 +78,7 @@ describe('a question to the engine', () => {
         'KUBE-SVC-',
         'KUBE-MARK-MASQ',
         'KUBE-SEP-',
-        'FORWARD',
-        'KUBE-FORWARD',
+        ...untilForwardChain,
         'POSTROUTING',
         'KUBE-POSTROUTING',
         'KUBE-SEP-',
@@ -91,14 +91,24 @@ describe('a question to the engine', () => {
       { ...connection, from: 'pod/shop/toolbox', to: 'service/shop/archive' },
       'Is rejected with icmp-port-unreachable',
       'bad',
-      ['10.96.4.5:80', 'PREROUTING', 'FORWARD', 'KUBE-SERVICES', 'rejected'],
+      ['10.96.4.5:80', 'PREROUTING', 'KUBE-SERVICES', ...untilForwardChain, 'KUBE-SERVICES', 'rejected'],
     ],
     [
       'a connection that is nobody’s',
       { ...connection, from: '203.0.113.9', to: '198.51.100.7:443' },
       'Continues to 198.51.100.7:443 without DNAT',
       'plain',
-      ['198.51.100.7:443', 'PREROUTING', 'FORWARD', 'POSTROUTING', 'KUBE-POSTROUTING', '198.51.100.7:443'],
+      [
+        '198.51.100.7:443',
+        'PREROUTING',
+        'KUBE-SERVICES',
+        ...untilForwardChain,
+        'KUBE-SERVICES',
+        'KUBE-EXTERNAL-SERVICES',
+        'POSTROUTING',
+        'KUBE-POSTROUTING',
+        '198.51.100.7:443',
+      ],
     ],
     [
       'a request finds its location',

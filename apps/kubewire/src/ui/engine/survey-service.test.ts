@@ -52,10 +52,10 @@ it.each([
   ['an Ingress path', 'web', 'reaches'],
   ['a path to a Service that is not in the files', 'blog', 'unknown'],
   ['a route to a Service that is not in the files', 'wiki', 'unknown'],
-  ['a load balancer that a policy closes', 'db', 'fails'],
-])('the map marks %s', async (_, name, verdict) => {
+  ['a load balancer and its node port that a policy closes', 'db', 'fails', 'fails'],
+])('the map marks %s', async (_, name, ...verdicts) => {
   const { marks } = await engine.surveyService(serviceNamed(name))
-  expect(marks.map((one) => one.verdict)).toEqual([verdict])
+  expect(marks.map((one) => one.verdict)).toEqual(verdicts)
 })
 
 it('lists no path that another rule takes', () => {
