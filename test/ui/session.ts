@@ -50,7 +50,7 @@ interface Directory {
 }
 
 /** `url` is what the server printed, and `base` is that URL without its query. */
-interface UiServer {
+export interface UiServer {
   readonly url: string
   readonly base: string
   readonly port: string

@@ -11,6 +11,7 @@ import {
   startSharedUi,
   startUi,
   traceLink,
+  type UiServer,
   useBrowser,
 } from './session.ts'
 
@@ -19,7 +20,7 @@ const explainTea = traceLink('explain', { from: 'pod/shop/toolbox', to: 'http://
 
 describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
   const session = useBrowser()
-  let shop
+  let shop: UiServer
   beforeAll(async () => {
     shop = await startSharedUi(examples, '-f', 'shop')
     return shop.stop
