@@ -353,6 +353,27 @@ describe.runIf(hasRenderers)('a guard for a custom API', () => {
     expect(await check()).toMatch(/^1/)
   })
 
+  it.each([
+    ['with kubewire.yaml', {}],
+    ['without it', { 'kubewire.yaml': undefined }],
+  ])('is open on both sides if one side uses its API, %s', async (_, more) => {
+    const defined = (all) => Object.fromEntries(Object.entries({ ...all, ...more }).filter(([, content]) => content))
+    const template = guarded(has(monitoring), ingress())
+    const without = defined(files(template, 'a'))
+    const monitored = defined(files(template, 'a', object(monitoring, 'ServiceMonitor', 'a', {})))
+    expect(await diff(without, monitored)).toMatch(/^0/)
+    expect(await diff(monitored, without)).toMatch(/^0/)
+  })
+
+  it("that is open stays so when the chart's defaults are compared", async () => {
+    const before = {
+      ...files(guarded(has(gatewayApi), route, ingress(value)), '/shop', gateway),
+      'prod.yaml': { replicas: 2 },
+      ...config([{ chart: 'web', values: ['prod.yaml'] }, { file: 'others.yaml' }]),
+    }
+    expect(await diff(before, withValue('/'))).toMatch(/^1.*fails because of: exposed\n/s)
+  })
+
   it('is opened by a CRD that the change adds', async () => {
     const crd = object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.org', {
       group: 'example.org',

@@ -17,6 +17,7 @@ import {
 } from '@kubewire/analysis/internal'
 import {
   buildExclusionFilter,
+  ChartApis,
   chooseEnvironment,
   configFileName,
   createFileIndex,
@@ -65,7 +66,12 @@ export async function readEnvironments(
 ): Promise<DiffSides> {
   const sides = [indexSide(oldSide), indexSide(withoutRemovedSources(newSide, oldSide))] as const
   const unstableFields = new UnstableFields()
-  const { pairs: inputPairs, renderFixLines, renderFixEdits } = await renderPairs(sides, values, unstableFields, output)
+  const {
+    pairs: inputPairs,
+    renderFixLines,
+    renderFixEdits,
+    apisByEnvironment,
+  } = await renderPairs(sides, values, unstableFields, output)
   // This must follow `renderPairs`, which records in `sides` the templates and files that it read.
   const unrendered = findUnrenderedChanges(sides, values)
   if (values.rewritesAcceptedFile) {
@@ -87,7 +93,10 @@ export async function readEnvironments(
   const masked =
     values.env === ''
       ? findMaskedChanges(sides, inputPairs, (environment) =>
-          loadEnvironmentStrictly(environment, environmentLoadOptions(values), { unstableFields }),
+          loadEnvironmentStrictly(environment, environmentLoadOptions(values), {
+            unstableFields,
+            chartApis: new ChartApis(apisByEnvironment.get(environment.name)),
+          }),
         )
       : []
   const [oldSettings, newSettings] = settingsDigests(oldSide, newSide)
@@ -182,6 +191,8 @@ interface RenderedPairs {
   readonly renderFixLines: readonly string[]
   /** All fields of those environments, which count as edited. */
   readonly renderFixEdits: readonly EditedField[]
+  /** The custom APIs of each environment's new side. */
+  readonly apisByEnvironment: ReadonlyMap<string, ChartApis>
 }
 
 /** Renders each changed environment on both sides, and records in each side the templates and files that it read. */
@@ -198,13 +209,16 @@ async function renderPairs(
   const render = async (
     { side, environmentsByName, templates, readPaths }: IndexedSide,
     name: string,
+    chartApis: ChartApis,
   ): Promise<Input> => {
     const environment = environmentsByName.get(name)
     // Templates are collected per side, not per pair, because a template without output here may have output in another
     // environment.
     const { templates: newTemplates = [], ...input } = await side.read(() =>
       environment
-        ? withoutScenarioFiles(loadEnvironment(environment, environmentLoadOptions(values), { unstableFields }))
+        ? withoutScenarioFiles(
+            loadEnvironment(environment, environmentLoadOptions(values), { unstableFields, chartApis }),
+          )
         : readManifests([]),
     )
     templates.push(...newTemplates.filter(({ id }) => !isExcluded(join(oldSide.config.root, id))))
@@ -216,11 +230,15 @@ async function renderPairs(
   const pairs: InputPair[] = []
   const renderFixLines: string[] = []
   const renderFixEdits: EditedField[] = []
+  const apisByEnvironment = new Map<string, ChartApis>()
   for (const name of changed) {
     output.showProgress?.(`rendering ${name}`, true)
-    const after = await render(newSide, name)
+    const [oldApis, newApis] = ChartApis.pair()
+    apisByEnvironment.set(name, newApis)
+    let after = await render(newSide, name, newApis)
     try {
-      const before = await render(oldSide, name)
+      const before = await render(oldSide, name, oldApis)
+      if (newApis.isOutdated()) after = await render(newSide, name, newApis)
       pairs.push(
         buildInputPair(
           [before, after],
@@ -236,7 +254,7 @@ async function renderPairs(
       oldSide.readPaths.push(...(after.readPaths ?? []))
     }
   }
-  return { pairs, renderFixLines, renderFixEdits }
+  return { pairs, renderFixLines, renderFixEdits, apisByEnvironment }
 }
 
 /**

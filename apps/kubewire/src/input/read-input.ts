@@ -7,6 +7,7 @@ import { describeSkipped, isAnalysedKind, selectInput } from '@kubewire/analysis
 import { groupBy, type KubeObject, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import {
+  type ChartApis,
   type Environment,
   type FileFlags,
   isDirectory,
@@ -138,17 +139,26 @@ function parseVarFlags(assignments: readonly string[] = []): { readonly [name: s
 }
 
 /** Reads the environment, or every path of `-f` and `-k`. */
-export async function readFiles(values: SourceValues, output: Output, unstableFields?: UnstableFields): Promise<Input> {
+export async function readFiles(
+  values: SourceValues,
+  output: Output,
+  unstableFields?: UnstableFields,
+  chartApis?: ChartApis,
+): Promise<Input> {
   const onProgress = (text: string, isSlow?: boolean): void => output.showProgress?.(text, isSlow)
   if (values.environment !== undefined)
-    return loadEnvironmentStrictly(values.environment, environmentLoadOptions(values), { onProgress, unstableFields })
+    return loadEnvironmentStrictly(values.environment, environmentLoadOptions(values), {
+      onProgress,
+      unstableFields,
+      chartApis,
+    })
   // Read single files and standard input here, because that is asynchronous. `loadFiles` reads the directories.
   const preloadedTexts = new Map<string, string>()
   for (const path of values.filename)
     if (!isDirectory(path)) preloadedTexts.set(path, await readFileOrStdin(path, output))
   const input = loadFiles(
     { ...values, variables: parseVarFlags(values.var) },
-    { preloadedTexts, onProgress, unstableFields },
+    { preloadedTexts, onProgress, unstableFields, chartApis },
   )
   // Like kubectl, `-k` fetches remote bases unless the user passes `--allow-downloads=false`. In that case a skipped
   // remote base is an error, and not just a note.

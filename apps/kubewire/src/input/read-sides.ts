@@ -10,6 +10,7 @@ import type { Input } from '@kubewire/analysis'
 import { isUnreadableInput, titledListLines } from '@kubewire/analysis/internal'
 import {
   adaptConfigToCheckout,
+  ChartApis,
   chooseEnvironment,
   configFileName,
   type Environment,
@@ -159,8 +160,8 @@ async function readOnePair(
   // The inputs in the order of `sides`.
   const inputs: Input[] = []
   const unstableFields = new UnstableFields()
-  // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
-  for (const side of sides.toReversed()) {
+  const [oldApis, newApis] = ChartApis.pair()
+  const readSide = (side: DiffSide): Promise<Input> => {
     const { path, resolveFile, read } = side
     const paths = { filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] }
     const source = {
@@ -169,11 +170,16 @@ async function readOnePair(
       values: valuesFiles.flatMap((file) => resolveFile(file) ?? []),
       ...(environment && { environment }),
     }
+    const pinned = values.live ? undefined : unstableFields
+    const chartApis = side === sides.at(-1) ? newApis : oldApis
+    return read(() => readFiles(source, output, pinned, chartApis).then(withoutScenarioFiles))
+  }
+  // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
+  for (const side of sides.toReversed()) {
     try {
-      const pinned = values.live ? undefined : unstableFields
-      inputs.unshift(await read(() => readFiles(source, output, pinned).then(withoutScenarioFiles)))
+      inputs.unshift(await readSide(side))
     } catch (error) {
-      const needsRendering = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
+      const needsRendering = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(side.path, name)))
       // This is `undefined` if the new side is the one that failed.
       const [newInput] = inputs
       const isNewSideReadable = newInput !== undefined && !newInput.problems.some(isUnreadableInput)
@@ -190,6 +196,8 @@ async function readOnePair(
       }
     }
   }
+  const [, newSide] = sides
+  if (newSide !== undefined && newApis.isOutdated()) inputs[1] = await readSide(newSide)
   return {
     unstableFields,
     inputPairs: [
