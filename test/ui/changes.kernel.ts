@@ -34,6 +34,18 @@ const withDependency = {
   'web/Chart.yaml': chart['chart/Chart.yaml'],
   'web/templates/web.yaml': app('web'),
 }
+const withApplication = {
+  ...withValues,
+  '.git/HEAD': '',
+  'apps/web.yaml': `
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: web, namespace: argocd}
+spec:
+  destination: {server: 'https://kubernetes.default.svc', namespace: shop}
+  source: {repoURL: 'https://git.test/shop.git', path: chart, helm: {valueFiles: [../values/prod.yaml]}}`,
+  'values/prod.yaml': 'port: 80',
+}
 
 describe.skipIf(whyNoBrowser !== undefined)('a change', () => {
   const session = useBrowser()
@@ -63,6 +75,7 @@ describe.skipIf(whyNoBrowser !== undefined)('a change', () => {
     ['a named template below the directory', withHelper, '-R -f .', 'chart/templates/_ports.tpl'],
     ['a values file', withValues, '-f chart --values prod.yaml', 'prod.yaml'],
     ["an environment's local dependency", withDependency, '', 'web/templates/web.yaml'],
+    ["an Application's values file", withApplication, '-R -f apps', 'values/prod.yaml'],
     ["a kustomization's base", overlay, '-k overlay', 'base/web.yaml'],
     ['a base outside the directory', { ...overlay, '.git/HEAD': '' }, '-R -f overlay', 'base/web.yaml'],
     ["an environment's base", { ...overlay, ...environment('{kustomization: overlay}') }, '', 'base/web.yaml'],

@@ -16,6 +16,7 @@ import { dirname, join, resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { compareText } from '@kubewire/kube-model'
 import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
+import { notePathsRead } from './read-paths.ts'
 
 /**
  * Returns the text of a regular file.
@@ -23,6 +24,7 @@ import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
  * @throws InputError when the file cannot be read or is too large
  */
 export function readFileText(path: string): string {
+  notePathsRead([path])
   try {
     const info = statSync(path)
     if (!info.isFile()) throw new InputError(`expected a regular file at ${path}`)
@@ -52,6 +54,7 @@ export function unreadablePathError(path: string, cause: unknown): InputError {
 
 /** Returns a directory's entries, sorted by name. Throws an InputError if it cannot be read. */
 export function readDirectoryEntries(directory: string): readonly Dirent[] {
+  notePathsRead([directory])
   try {
     return readdirSync(directory, { withFileTypes: true }).sort((a, b) => compareText(a.name, b.name))
   } catch (cause) {

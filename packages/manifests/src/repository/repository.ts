@@ -8,6 +8,7 @@ import type { Release } from '../gitops/release.ts'
 import { isInside } from '../kustomizations.ts'
 import type { Kustomizer } from '../kustomize/kustomizer.ts'
 import { isChart, isDirectory } from '../read-file.ts'
+import { notePathsRead } from '../read-paths.ts'
 import type { Workspace } from '../workspace.ts'
 
 /** The files, kustomizations and charts found below a directory. */
@@ -59,6 +60,7 @@ export interface ReleasePart {
 export function resolveInRepository({ root }: Pick<Repository, 'root'>, path: string | undefined): string | undefined {
   if (path === undefined) return undefined
   const full = join(root, path)
+  notePathsRead([full])
   return existsSync(full) && isInside(realpathSync(full), realpathSync(root)) ? resolve(full) : undefined
 }
 
