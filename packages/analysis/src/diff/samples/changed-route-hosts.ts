@@ -1,15 +1,16 @@
 // Finds the hosts of routes whose behaviour may differ between the old and the new side of a diff, so that
 // access/requests.ts skips the others.
 
-import { deepEqual, groupBy, type KubeObject, printRef, refOf } from '@kubewire/kube-model'
+import { deepEqual, groupBy, type KubeObject, keyOf, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { installedControllers } from '../../cluster/controllers.ts'
+import { servicesExposingNginx } from '../../engine/clients/client-address.ts'
 import { routeManifest } from '../../input/gateway-input.ts'
 import { unservedObjects } from '../evaluate/served-objects.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import type { RuleSample } from './sample-requests.ts'
-import { differingObjects, workloadIndexOf, workloadPortsOf } from './workloads.ts'
+import { differingObjects, objectsByName, workloadIndexOf, workloadPortsOf } from './workloads.ts'
 
 /**
  * Returns the hostnames of the samples that must be compared. A host is left out only if nothing differs but the
@@ -21,12 +22,14 @@ export function changedRouteHostnames(
 ): readonly string[] {
   const hostnames = [...new Set(samplesBySide.flat().map(({ hostname }) => hostname))]
   if (hostnames.length === 0) return []
+  // Of objects with the same kind and name, as in two API groups, `differingObjects` sees only the last.
+  if ([before, after].some(({ input }) => objectsByName(input).size < input.objects.length)) return hostnames
   const objects = [...differingObjects([before.input, after.input]).values()].filter((one) => !podTemplateOf(one))
   if (!objects.every(isRequestRoute) || !deepEqual(sharedState(before), sharedState(after))) return hostnames
   const ofChangedRoutes = new Set(
     [before, after].flatMap(({ input }) =>
       objects
-        .flatMap((object) => routeManifest(input.snapshot, refOf(object)) ?? [])
+        .flatMap((object) => routeManifest(input.snapshot, refOf(withDefaultNamespace(object))) ?? [])
         .flatMap(({ spec }) => (spec?.hostnames?.length ? spec.hostnames : [anyHostname])),
     ),
   )
@@ -47,6 +50,7 @@ function sharedState(side: DiffSide): unknown {
   const { input, model, gatewayModels } = side
   return [
     installedControllers(input),
+    [model, ...gatewayModels.values()].map((one) => servicesExposingNginx(input, one).map(keyOf)),
     [...unservedObjects(side)],
     [...workloadIndexOf(input).servicePortsByKey].map(([key, port]) => [key, workloadPortsOf(port)]),
     [model, ...gatewayModels.values()].map(({ backends }) =>
