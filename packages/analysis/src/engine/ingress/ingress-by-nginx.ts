@@ -156,7 +156,7 @@ function forwardToBackends(
   if (request.scheme === 'https' && !isPassthrough) noteMissingCertificate(context, ingress, request.host)
   const weightedTargets = intendedBackends(context, model, decision).map((target) => ({
     ...target,
-    rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
+    rule: ruleForBackend(context, target.backend, ingresses, ingress, location?.route.rulePath, request.host),
   }))
   const { outcome } = trace.beforeErrorPage ?? trace
   const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
@@ -232,6 +232,7 @@ function printTargets(targets: readonly WeightedTarget[]): string {
  * field.
  */
 function ruleForBackend(
+  { snapshot }: ExplainContext,
   { name }: Backend,
   ingresses: readonly Ingress[],
   owner: Ingress,
@@ -240,7 +241,7 @@ function ruleForBackend(
 ): IngressPathRule | undefined {
   // If two backends would have the same name, the model appends `~NAMESPACE~SERVICE`. Strip that suffix.
   const upstream = name.replace(/~.*/, '')
-  const ownRules = ingresses.includes(owner) ? listRulesForHost(owner, host) : []
+  const ownRules = ingresses.includes(owner) ? listRulesForHost(snapshot, owner, host) : []
   const ownRule = ownRules.find((rule) => rule.path === path && upstreamNameOf(rule) === upstream)
   if (ownRule !== undefined) return ownRule
   const candidates = listIngressPathRules(ingresses).filter((rule) => upstreamNameOf(rule) === upstream)

@@ -1,5 +1,6 @@
 // What the Ingress specification says, for the nginx simulation and for other controllers.
-import { describe } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { explain } from '../../explain/explain.ts'
 import { itAnswers } from '../../fixtures/it-answers.ts'
 import { app, ingress } from '../../fixtures/objects.ts'
 
@@ -80,3 +81,16 @@ describe.each(['nginx', 'traefik'])('under class %s', (ingressClassName) => {
     ],
   ])
 })
+
+it.each(['nginx', 'traefik'])(
+  'follows an Ingress of class %s that is edited between two calls',
+  async (ingressClassName) => {
+    const site = ingress('x', ['/ Prefix a'], {}, { ingressClassName, host: 'www.shop.test' })
+    const question = { to: 'http://www.shop.test/' }
+    await explain([...apps, site], question)
+    site.spec.rules[0].http.paths[0].path = '/api'
+    const edited = await explain([...apps, site], question)
+    expect(edited.verdict).toBe('fails')
+    expect(edited).toEqual(await explain(structuredClone([...apps, site]), question))
+  },
+)

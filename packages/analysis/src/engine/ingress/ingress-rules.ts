@@ -4,7 +4,7 @@
 // to a Pod. A `Hop` is the reported result of one step. A `StepPlan` is a list of hops and of steps that are still to
 // run.
 
-import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { createLookup } from '../../input/lookup.ts'
@@ -40,15 +40,22 @@ const patternsThatMatch = (host: string): readonly string[] => [host, host.repla
 
 /** Returns every path and default backend of the Ingresses. */
 export function listIngressPathRules(ingresses: readonly Ingress[]): readonly IngressPathRule[] {
-  return ingresses.flatMap(rulesOf)
+  return ingresses.flatMap((ingress) => [...pathRules(ingress), ...defaultBackendRules(ingress)])
 }
 
 /** Returns the paths and the default backend of an Ingress that match the host. */
-export function listRulesForHost(ingress: Ingress, host: string): readonly IngressPathRule[] {
-  return rulesWithHost(rulesOf(ingress), patternsThatMatch(host))
+export function listRulesForHost(
+  snapshot: ClusterSnapshot,
+  ingress: Ingress,
+  host: string,
+): readonly IngressPathRule[] {
+  return rulesWithHost(rulesOf(snapshot.ingresses)(ingress), patternsThatMatch(host))
 }
 
-const rulesOf = memoizeByIdentity((ingress: Ingress) => [...pathRules(ingress), ...defaultBackendRules(ingress)])
+// Cached for each input, because a caller may edit an Ingress and pass it again.
+const rulesOf = memoizeByIdentity((_: ClusterSnapshot['ingresses']) =>
+  memoizeByIdentity((ingress: Ingress) => listIngressPathRules([ingress])),
+)
 const rulesWithHost = createLookup(({ host }: IngressPathRule) => [host])
 
 function pathRules(ingress: Ingress): readonly IngressPathRule[] {
