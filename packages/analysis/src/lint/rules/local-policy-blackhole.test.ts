@@ -24,20 +24,24 @@ const node = (prefix, i) => ({
   metadata: { name: `node-${i}` },
   status: { addresses: prefix ? [{ type: 'InternalIP', address: `${prefix}${i + 1}` }] : [] },
 })
-const slice = ({ at, port, conditions }, i) => ({
+const slice = ({ at, host, port, conditions }, i) => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { ...metadata, name: `tea-${i}` },
   addressType: 'IPv4',
   ports: [{ name: port, port: 8080 }],
-  endpoints: [{ addresses: [`10.244.0.${i + 1}`], nodeName: `node-${at}`, conditions }],
+  endpoints: [{ addresses: [`10.244.0.${host + 1}`], nodeName: `node-${at}`, conditions }],
 })
 const endpoint = fc.record({
   at: fc.nat(5),
+  host: fc.nat(5),
   port: fc.constantFrom('web', 'web', 'other'),
   conditions: fc.constantFrom({ ready: true }, { ready: false }, { ready: false, serving: true, terminating: true }),
 })
-const prefixes = fc.array(fc.constantFrom('192.0.2.', '192.0.2.', '2001:db8::', ''), { minLength: 6, maxLength: 6 })
+const prefixes = fc.array(fc.constantFrom('192.0.2.', '192.0.2.', '2001:db8::', '127.0.0.', ''), {
+  minLength: 6,
+  maxLength: 6,
+})
 
 it('names the nodes that it names when each is checked alone', () => {
   fc.assert(

@@ -18,6 +18,7 @@ import {
 } from '@kubewire/kube-model'
 import { externalAddresses } from '../../engine/service/service-addresses.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
+import { isLoopback } from '../../probe/parse-sockets.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const localPolicyBlackhole: LintRule = {
@@ -101,18 +102,23 @@ function groupAlikeNodes(
   service: Service,
   slices: readonly EndpointSlice[],
 ): readonly (readonly Node[])[] {
-  const states = slices.flatMap(({ addressType, ports, endpoints }) =>
+  const endpoints = slices.flatMap(({ addressType, ports, endpoints }) =>
     (endpoints ?? []).map(({ nodeName, addresses, conditions }) => {
-      const family = parseIp(addresses?.[0] ?? '')?.family
-      return { nodeName, state: JSON.stringify([addressType, ports, family, conditions]) }
+      const ip = parseIp(addresses?.[0] ?? '')
+      return { nodeName, address: ip?.text, state: [addressType, ports, ip?.family, conditions] }
     }),
   )
-  const statesByNode = groupBy(states, ({ nodeName }) => nodeName)
+  const byNode = groupBy(endpoints, ({ nodeName }) => nodeName)
+  const byAddress = groupBy(endpoints, ({ address }) => address)
   const serviceAddresses = new Set(externalAddresses(service))
   const groups = groupBy(nodes, (node) => {
-    const { family, text = '' } = internalIpOf(node) ?? {}
-    const localStates = statesByNode.get(node.metadata?.name)?.map(({ state }) => state)
-    return JSON.stringify([family, serviceAddresses.has(text) && text, localStates])
+    const ip = internalIpOf(node)
+    const isSpecial = ip !== undefined && (isLoopback(ip) || serviceAddresses.has(ip.text))
+    // The proxy merges endpoints that share an address.
+    const localStates = byNode
+      .get(node.metadata?.name)
+      ?.map(({ address, state }) => [state, byAddress.get(address)?.length !== 1 && address])
+    return JSON.stringify([ip?.family, isSpecial && ip.text, localStates])
   })
   return [...groups.values()]
 }
