@@ -3,6 +3,7 @@
 // `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
 
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { invalidField, unsimulated } from '../cluster/doubt-reason.ts'
 import { printRemedy } from '../cluster/remedy.ts'
 import type { SimulatedCluster } from '../cluster/resolve-cluster.ts'
@@ -163,7 +164,7 @@ export function buildDiagnosis(
 }
 
 /** Returns a note on the service mesh objects, and one on the parts that were not rendered, if the input has any. */
-function notesOnIgnoredInput({ objects, skipped = [] }: Input): readonly string[] {
+const notesOnIgnoredInput = memoizeByIdentity(({ objects, skipped = [] }: Input): readonly string[] => {
   const notes: string[] = []
   const meshObjects = objects
     .filter(({ apiVersion }) => /networking\.istio|security\.istio|linkerd/.test(apiVersion ?? ''))
@@ -176,4 +177,4 @@ function notesOnIgnoredInput({ objects, skipped = [] }: Input): readonly string[
   if (unrendered.length > 0)
     notes.push(`parts of the input that were not rendered or read, and are not considered: ${unrendered.length}`)
   return notes
-}
+})

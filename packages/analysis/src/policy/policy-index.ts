@@ -109,14 +109,14 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
   })
   const cluster = resolveCluster(input, { isComplete })
   const environment = buildPolicyEnvironment(cluster)
-  const isolatingPoliciesOf = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] => {
+  const policiesThatSelect = memoizeByIdentity(({ namespace, labels }: KnownPod): readonly NetworkPolicy[] => {
     const keys = [labelKey(namespace), ...Object.entries(labels).map((label) => labelKey(namespace, label))]
     return keys
       .flatMap((key) => byLabel.get(key) ?? [])
-      .filter(
-        (policy) => selectsLabels(policy.spec?.podSelector, labels) && policyRulesOf(policy, direction) !== undefined,
-      )
-  }
+      .filter((policy) => selectsLabels(policy.spec?.podSelector, labels))
+  })
+  const isolatingPoliciesOf = (pod: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
+    policiesThatSelect(pod).filter((policy) => policyRulesOf(policy, direction) !== undefined)
   const unevaluated = findUnevaluatedPolicies(input, all)
 
   /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `remoteEnd` is the other end. */
