@@ -60,7 +60,12 @@ export function renderAndDecode<Collected extends RenderedManifests>(
   const result = workspace.chartApis.render(() => {
     const collected = collect()
     const input = decodeCollectedManifests(collected, namespace, hooks)
-    return { collected, input, objects: input.objects }
+    const objectsIn = (cluster: string | undefined): Input['objects'] => {
+      const files = collected.files.filter((file) => file.cluster === undefined || file.cluster === cluster)
+      if (cluster === undefined || files.length === collected.files.length) return input.objects
+      return readManifests(files, { namespace: namespace ?? '' }).objects
+    }
+    return { collected, input, objectsIn }
   })
   // Only a comparison, which is what collects unstable fields, needs the objects behind closed guards.
   const guardedObjects = hooks.unstableFields ? findGuardedObjects(result.collected.guardedCharts, namespace ?? '') : []

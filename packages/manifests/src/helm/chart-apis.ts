@@ -21,15 +21,25 @@ const standardGatewayApis = [
   ...['GatewayClass', 'Gateway', 'HTTPRoute', 'ReferenceGrant'].map((kind) => `${gatewayGroup}/v1beta1/${kind}`),
 ]
 
+/** The cluster that Flux or Argo CD deploys to. If that is unknown, the objects of all clusters count. */
+type Cluster = string | undefined
+
+interface ClusterApis {
+  /** The APIs that the objects use or define. */
+  readonly own: readonly string[]
+  /** The `GROUP/VERSION` of each CRD. */
+  readonly defined: readonly string[]
+}
+
 /** The custom APIs of one environment, or of one side of its comparison. */
 export class ChartApis {
-  /** The APIs that the objects use or define while no guard is open. */
-  #own: readonly string[] = []
-  /** The `GROUP/VERSION` of each CRD. */
-  #defined: readonly string[] = []
-  /** What the charts of the current rendering are told. */
-  #served: readonly string[] = []
-  readonly #guardedGroups = new Set<string>()
+  /** The objects while no guard is open. */
+  #objectsIn: (cluster: Cluster) => readonly KubeObject[] = () => []
+  readonly #apisByCluster = new Map<Cluster, ClusterApis>()
+  /** What the charts of the current rendering are told. It is absent in the first rendering. */
+  #served: Map<Cluster, readonly string[]> | undefined
+  readonly #guardedGroups = new Map<Cluster, Set<string>>()
+  #hasPostponedFailure = false
   #otherSide: ChartApis | undefined
 
   /** @param otherSide - a rendering whose APIs count too */
@@ -45,35 +55,64 @@ export class ChartApis {
   }
 
   /** Calls `render` with all guards closed, and once more if its objects open a guard. */
-  render<T extends { readonly objects: readonly KubeObject[] }>(render: () => T): T {
-    this.#served = []
+  render<T extends { readonly objectsIn: (cluster: Cluster) => readonly KubeObject[] }>(render: () => T): T {
+    this.#served = undefined
+    this.#hasPostponedFailure = false
     const closed = render()
-    const defined = closed.objects.flatMap(apisDefinedBy)
-    this.#defined = defined.map(groupVersionOf)
-    this.#own = withGroupVersions([...closed.objects.flatMap(apisUsedBy), ...defined]).filter(isCustom)
-    if (!this.isOutdated()) return closed
-    this.#served = this.#ofBothSides()
+    this.#objectsIn = closed.objectsIn
+    this.#apisByCluster.clear()
+    if (!this.#hasPostponedFailure && !this.isOutdated()) return closed
+    this.#served = new Map()
     return render()
+  }
+
+  /** Reports whether a chart's failure can wait until its APIs are known. If so, a second rendering follows. */
+  postponeFailure(): boolean {
+    this.#hasPostponedFailure = this.#served === undefined
+    return this.#hasPostponedFailure
   }
 
   /** Reports whether an API that has become known since the last rendering may open a guard. */
   isOutdated(): boolean {
-    return this.#ofBothSides().some((api) => this.#guardedGroups.has(groupOfApi(api)) && !this.#served.includes(api))
+    return [...this.#guardedGroups].some(([cluster, groups]) =>
+      this.#ofBothSides(cluster).some(
+        (api) => groups.has(groupOfApi(api)) && !this.#served?.get(cluster)?.includes(api),
+      ),
+    )
   }
 
   /** Returns the APIs to tell a chart with these guards. */
-  servedFor(guards: readonly string[]): readonly string[] {
+  servedFor(guards: readonly string[], cluster: Cluster): readonly string[] {
+    if (guards.length === 0) return []
     const groups = new Set(guards.map(groupOfApi))
-    for (const group of groups) this.#guardedGroups.add(group)
-    return this.#served.filter((api) => groups.has(groupOfApi(api)))
+    this.#guardedGroups.set(cluster, new Set([...(this.#guardedGroups.get(cluster) ?? []), ...groups]))
+    if (this.#served === undefined) return []
+    const served = this.#served.get(cluster) ?? this.#ofBothSides(cluster)
+    this.#served.set(cluster, served)
+    return served.filter((api) => groups.has(groupOfApi(api)))
   }
 
-  #ofBothSides(): readonly string[] {
-    const other = this.#otherSide
-    if (other === undefined) return this.#own
+  #apisIn(cluster: Cluster): ClusterApis {
+    const apis = this.#apisByCluster.get(cluster) ?? findApis(this.#objectsIn(cluster))
+    this.#apisByCluster.set(cluster, apis)
+    return apis
+  }
+
+  #ofBothSides(cluster: Cluster): readonly string[] {
+    const { own, defined } = this.#apisIn(cluster)
+    if (this.#otherSide === undefined) return own
+    const other = this.#otherSide.#apisIn(cluster)
     // A CRD that only the other side has is added or removed by the change.
-    const absent = other.#defined.filter((version) => !this.#defined.includes(version)).map(groupOfApi)
-    return [...new Set([...this.#own, ...other.#own.filter((api) => !absent.includes(groupOfApi(api)))])].sort()
+    const absent = other.defined.filter((version) => !defined.includes(version)).map(groupOfApi)
+    return [...new Set([...own, ...other.own.filter((api) => !absent.includes(groupOfApi(api)))])].sort()
+  }
+}
+
+function findApis(objects: readonly KubeObject[]): ClusterApis {
+  const defined = objects.flatMap(apisDefinedBy)
+  return {
+    own: withGroupVersions([...objects.flatMap(apisUsedBy), ...defined]).filter(isCustom),
+    defined: defined.map(groupVersionOf),
   }
 }
 

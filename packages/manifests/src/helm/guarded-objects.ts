@@ -1,9 +1,9 @@
-// Finds the objects that charts render only if the cluster serves a custom API that the environment does not use.
+// Finds the objects that charts render only if the cluster serves other custom APIs than the environment uses.
 
 import { InputError, type ManifestFile, readManifests } from '@kubewire/analysis'
 import type { KubeObject } from '@kubewire/kube-model'
 
-/** A chart's output, and a function that renders the chart as in clusters that serve further APIs. */
+/** A chart's output, and a function that renders the chart as in clusters that serve more or fewer APIs. */
 export interface GuardedChart {
   readonly file: ManifestFile
   readonly render: () => readonly string[]

@@ -8,23 +8,24 @@ import { readFileText } from '../read-file.ts'
 import { type ChartOnDisk, type HelmArguments, startHelmTemplate, type WaitForOutput } from '../render.ts'
 import type { Workspace } from '../workspace.ts'
 import { groupOfApi } from './chart-apis.ts'
-import { findGuards } from './find-guards.ts'
+import { findGuards, noGuards } from './find-guards.ts'
 import { withLocalSchemas } from './local-schemas.ts'
 
 /** A chart whose rendering has started. */
 export interface StartedChart {
   readonly waitForOutput: WaitForOutput
-  /** Renders the chart as in clusters that serve further APIs. Returns nothing if all its guards are open. */
+  /** Renders the chart as in clusters that serve more or fewer APIs. Returns nothing if it has no guards. */
   readonly renderGuarded: () => readonly string[]
 }
 
-/** Starts `helm template`. Errors name `name`. */
+/** Starts `helm template`. Errors name `name`. `cluster` is where Flux or Argo CD deploys the chart. */
 export function startHelmChart(
   workspace: Workspace,
   name: string,
   source: ChartOnDisk,
   options: HelmArguments,
   allowsDownloads: boolean,
+  cluster?: string,
 ): StartedChart {
   const { values = [], set = [], setString = [] } = options
   const chart = allowsDownloads
@@ -35,38 +36,50 @@ export function startHelmChart(
   // Values from a pipe can be read only once, so the chart cannot be rendered again.
   const guards = valuesFiles.every((file) => statSync(file).isFile())
     ? workspace.once(['guards', chart, options], () => findGuards(chart, readValues))
-    : []
-  const served = workspace.chartApis.servedFor(guards)
-  const startWith = (opened: readonly string[]): WaitForOutput => {
-    const apiVersions = [...served, ...opened]
-    return workspace.once(['template', name, chart, options, apiVersions], () =>
+    : noGuards
+  const served = workspace.chartApis.servedFor(guards.apis, cluster)
+  const startWithOnly = (apiVersions: readonly string[]): WaitForOutput =>
+    workspace.once(['template', name, chart, options, apiVersions.toSorted()], () =>
       startHelmTemplate(workspace, name, { ...options, apiVersions }, { ...source, chart }),
     )
-  }
-  const closed = guards.filter((api) => !served.includes(api))
+  const startWith = (opened: readonly string[]): WaitForOutput => startWithOnly([...served, ...opened])
+  const closed = guards.apis.filter((api) => !served.includes(api))
   const groups = [...groupBy(closed, groupOfApi).values()]
   /** Opens each of these groups alone, and then all guards. Returns the outputs of those attempts that render. */
   const renderWithEach = (candidates: readonly (readonly string[])[]): readonly string[] =>
-    closed.length === 0 ? [] : [...candidates, closed].map(startWith).flatMap(outputIfAny)
+    [...candidates, closed].map(startWith).flatMap(outputIfAny)
 
   const waitForClosed = startWith([])
+  // A comparison, which is what collects unstable fields, will need this rendering too.
+  if (workspace.unstableFields !== undefined) startWith(closed)
   const waitForOutput = (): string => {
     try {
       return waitForClosed()
     } catch (error) {
-      // A chart that fails without an API can only be deployed to a cluster that serves it.
-      const [output] = error instanceof InputError ? renderWithEach(groups) : []
-      if (output === undefined) throw error
-      return output
+      if (!(error instanceof InputError) || closed.length === 0) throw error
+      // A chart that refuses to render without an API can only be deployed to a cluster that serves it.
+      const refusals = [...guards.failureMessages, ...closed]
+      const [output] = refusals.some((text) => error.message.includes(text)) ? renderWithEach(groups) : []
+      if (output !== undefined) return output
+      // The failing branch may not be the deployed one.
+      if (workspace.chartApis.postponeFailure()) return ''
+      throw error
     }
   }
-  // A chart chooses one of several networking APIs, so opening all guards at once would hide the others.
-  const networkingGroups = groups.filter(([apiVersion = '']) => isVendorNetworking({ apiVersion }))
-  const renderGuarded = (): readonly string[] => {
-    const outputs = renderWithEach(networkingGroups)
-    const rendersWithAll = closed.length === 0 || outputIfAny(startWith(closed)).length > 0
-    return [...new Set(rendersWithAll ? outputs : renderWithEach(groups))]
+  const renderWithMore = (): readonly string[] => {
+    const [withAll] = outputIfAny(startWith(closed))
+    if (withAll === undefined) return renderWithEach(groups)
+    if (withAll === waitForOutput() && !guards.hasAlternatives) return []
+    // A chart chooses one of several networking APIs, so opening all guards at once would hide the others.
+    return renderWithEach(groups.filter(([apiVersion = '']) => isVendorNetworking({ apiVersion })))
   }
+  // An open guard is only inferred, so its other branch may be the deployed one.
+  const renderGuarded = (): readonly string[] => [
+    ...new Set([
+      ...(closed.length > 0 ? renderWithMore() : []),
+      ...(served.length > 0 ? outputIfAny(startWithOnly([])) : []),
+    ]),
+  ]
   return { waitForOutput, renderGuarded }
 }
 

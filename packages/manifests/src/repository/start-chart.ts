@@ -55,7 +55,7 @@ export function startChartPart(repository: Repository, directory: string | undef
       ? startChartDownload(workspace, remoteChart)
       : startPreparingChart(workspace, name, { dependencies, allowsDownloads, ignoredFiles, dropsDefaults })
   const startHelm = (): StartedChart =>
-    startHelmChart(workspace, name, prepared.waitForChart(), chartOptions, allowsDownloads)
+    startHelmChart(workspace, name, prepared.waitForChart(), chartOptions, allowsDownloads, release.cluster)
   // Waiting for a download here would keep the other releases from starting theirs.
   let started = prepared.isDownloading ? undefined : startHelm()
   const chart = (): StartedChart => {
