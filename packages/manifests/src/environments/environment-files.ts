@@ -7,9 +7,10 @@
 import { createHash } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { manifestLimits } from '@kubewire/kube-model/manifest'
+import { manifestLimits, parseManifests } from '@kubewire/kube-model/manifest'
+import { fieldsOf, textOf } from '../fields.ts'
 import { listArgoOverrideFiles } from '../gitops/argo-overrides.ts'
-import { sourceIgnoreFileName } from '../gitops/source-ignore.ts'
+import { buildSourceIgnoreFilter, sourceIgnoreFileName } from '../gitops/source-ignore.ts'
 import { isInside, type Kustomization } from '../kustomizations.ts'
 import { createKustomizer, type Kustomizer } from '../kustomize/kustomizer.ts'
 import {
@@ -117,12 +118,13 @@ function collectInputFiles(
     // Exclusions apply neither to a file that is named, nor to the files of a chart.
     const hasExclusions = isDirectory(path) && !isChart(path)
     for (const file of filesAtOrBelow(path)) {
+      // A kustomization is rendered unless its directory is excluded.
+      if (isKustomizationFile(file) && !(hasExclusions && isExcluded(dirname(file)))) addInputsAt(dirname(file))
       if (hasExclusions && isExcluded(file)) {
         if (usesPlugins || mayBeImported(file)) generatorInputs.add(file)
         continue
       }
       files.add(file)
-      if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
       for (const chart of localDependenciesOf(file, root)) addInputsAt(chart)
     }
   }
@@ -141,6 +143,7 @@ function collectInputFiles(
       .flatMap(({ unrenderedSources = [] }) => unrenderedSources)
       .map((one) => join(root, one)))
       if (isInside(path, root) && isDirectory(path)) for (const file of filesAtOrBelow(path)) generatorInputs.add(file)
+    for (const file of findIgnoredKustomizations([...files], root, textAt)) addFilesAt(dirname(file), false)
   }
   // The .sourceignore of each directory above a file can leave that file out.
   const directories = new Set([...files].map(dirname))
@@ -148,6 +151,24 @@ function collectInputFiles(
     if (directory !== root && isInside(directory, root)) directories.add(dirname(directory))
   for (const directory of directories) addInputsAt(join(directory, sourceIgnoreFileName))
   return new Set([...files, ...generatorInputs])
+}
+
+const isKustomizationFile = (file: string): boolean => /^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))
+
+/** Returns the kustomization files that a source may ignore. Flux then deploys the other files of their directory. */
+function findIgnoredKustomizations(
+  files: readonly string[],
+  root: string,
+  textAt: (file: string) => string,
+): readonly string[] {
+  const objects = files
+    .filter((file) => mayHaveManifests(file) && /\bignore"?:/.test(textAt(file)))
+    .filter((file) => textAt(file).includes('source.toolkit.fluxcd.io'))
+    .flatMap((file) => parseManifests(textAt(file), file).objects)
+  // The empty text stands for a source without `spec.ignore`.
+  const patterns = new Set(['', ...objects.map((one) => textOf(fieldsOf(fieldsOf(one)['spec'])['ignore']) ?? '')])
+  const filters = [...patterns].map((sourceIgnore) => buildSourceIgnoreFilter(root, { sourceIgnore }))
+  return files.filter((file) => isKustomizationFile(file) && filters.some((isIgnored) => isIgnored(file)))
 }
 
 /** For a Chart.yaml, returns the charts elsewhere in the repository that it depends on. */

@@ -22,7 +22,10 @@ interface Rule {
  * root down, and then `spec.ignore`. The last matching line decides. Unlike in git, it can include a file whose
  * directory is ignored.
  */
-export function buildSourceIgnoreFilter(root: string, { sourceIgnore }: Release): (file: string) => boolean {
+export function buildSourceIgnoreFilter(
+  root: string,
+  { sourceIgnore }: Pick<Release, 'sourceIgnore'>,
+): (file: string) => boolean {
   if (sourceIgnore === undefined) return () => false
   const rulesIn: (directory: string) => readonly Rule[] = memoized((directory) => {
     const file = join(directory, sourceIgnoreFileName)

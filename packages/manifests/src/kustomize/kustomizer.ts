@@ -50,9 +50,10 @@ export interface Kustomizer {
    * Starts rendering a directory.
    *
    * @param edits - the fields that Flux or Argo CD set; if the directory has no kustomization, these are all its fields
+   * @param isGenerated - whether to render the directory as if it had none
    * @throws InputError when it needs a download, or a file outside the repository
    */
-  startRendering(directory: string, edits?: UnvalidatedFields): StartedKustomization
+  startRendering(directory: string, edits?: UnvalidatedFields, isGenerated?: boolean): StartedKustomization
 }
 
 /**
@@ -66,8 +67,12 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   const graph = createKustomizationGraph()
   const { kustomizationAt, withIncluded, usedFilesOf } = graph
 
-  const startRendering = (directory: string, edits: UnvalidatedFields | undefined): StartedKustomization => {
-    const onDisk = kustomizationAt(directory)
+  const startRendering = (
+    directory: string,
+    edits: UnvalidatedFields | undefined,
+    isGenerated: boolean,
+  ): StartedKustomization => {
+    const onDisk = isGenerated ? undefined : kustomizationAt(directory)
     // Do not edit a file that does not parse, so that kubectl reports its error.
     const isUnparsable = onDisk !== undefined && isEmpty(onDisk.fields)
     const isEdited = edits !== undefined && !isUnparsable
@@ -153,9 +158,9 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     kustomizationAt,
     inputPathsOf,
     inputTextsOf: (directory) => inputPathsOf(directory).flatMap(readTextsAt),
-    startRendering: (directory, edits) => {
-      const key = JSON.stringify([resolve(directory), edits])
-      const started = renderingCache.get(key) ?? startRendering(directory, edits)
+    startRendering: (directory, edits, isGenerated = false) => {
+      const key = JSON.stringify([resolve(directory), edits, isGenerated])
+      const started = renderingCache.get(key) ?? startRendering(directory, edits, isGenerated)
       renderingCache.set(key, started)
       return started
     },

@@ -23,7 +23,7 @@ import { isChart, isDirectory, readFileText } from '../read-file.ts'
 import { findUnvendoredDependencies } from './chart-dependencies.ts'
 import { displayPath, pathIdOf, type ReleasePart, type Repository, resolveReleaseSource } from './repository.ts'
 import { startChartPart } from './start-chart.ts'
-import { listDeployedPaths, startKustomizationPart, startRelease } from './start-release.ts'
+import { listDeployedPaths, startKustomizationPart, startRelease, usesKustomizationAt } from './start-release.ts'
 import { listSourceInputPaths, summarizeUnrenderedRelease } from './unrendered-content.ts'
 
 /** The result of rendering a repository. */
@@ -247,7 +247,7 @@ export class ReleaseRenderer {
           waitForFile: () => ({ name: displayPath(this.#repository, path), text: readFileText(path) }),
         },
       ]
-    const isKustomization = this.#repository.kustomizer.kustomizationAt(path) !== undefined
+    const isKustomization = usesKustomizationAt(this.#repository, path, release)
     const isPlainDirectory = isDirectory(path) && !isKustomization && !isChart(path)
     // With a kubewire.yaml, a directory's files are listed only once it turns out to be deployed.
     if (isPlainDirectory) this.#repository.addDirectoryToTree?.(path)

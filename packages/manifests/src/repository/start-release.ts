@@ -13,25 +13,36 @@ import type { Release } from '../gitops/release.ts'
 import { buildSourceIgnoreFilter } from '../gitops/source-ignore.ts'
 import { isInside } from '../kustomizations.ts'
 import { sourcePositionsOf } from '../kustomize/kustomizer.ts'
-import { isChart, isDirectory } from '../read-file.ts'
+import { isChart, isDirectory, listFilesFollowingLinks } from '../read-file.ts'
 import { displayPath, pathIdOf, type ReleasePart, type Repository, renderedFile } from './repository.ts'
 import { startChartPart } from './start-chart.ts'
+
+/**
+ * Reports whether a release renders a directory's own kustomization. If its source ignores that file but keeps others,
+ * Flux generates a kustomization for them, as for a plain directory.
+ */
+export function usesKustomizationAt({ kustomizer, root }: Repository, directory: string, release: Release): boolean {
+  const file = kustomizer.kustomizationAt(directory)?.file
+  if (file === undefined) return false
+  const isIgnored = buildSourceIgnoreFilter(root, release)
+  return !isIgnored(resolve(file)) || listFilesFollowingLinks(resolve(directory)).every(isIgnored)
+}
 
 /**
  * Returns the files and kustomizations that a release deploys from `path`, a "plain" directory: one that is neither a
  * chart nor a kustomization. Argo CD's `includeGlob` and `excludeGlob` are not applied yet.
  */
-export function listDeployedPaths(
-  { tree, filesByPath }: Repository,
-  path: string,
-  { isRecursive, helm }: Release,
-): readonly string[] {
+export function listDeployedPaths(repository: Repository, path: string, release: Release): readonly string[] {
+  const { tree, filesByPath } = repository
+  const { isRecursive, helm } = release
   if (!isInside(path, resolve(tree.directory))) return []
   // Flux builds the kustomizations below the directory, whereas Argo CD reads their files. An Argo CD release always
   // has `helm` set, even for a plain directory. A directory that kubewire.yaml names is treated like Flux's.
   const isFlux = helm === undefined
   const kustomizations = isFlux ? tree.kustomizations.map((directory) => resolve(directory)) : []
-  const kustomizationsBelow = kustomizations.filter((directory) => isInside(directory, path))
+  const kustomizationsBelow = kustomizations.filter(
+    (directory) => isInside(directory, path) && usesKustomizationAt(repository, directory, release),
+  )
   const outermost = kustomizationsBelow.filter(
     (directory) => !kustomizationsBelow.some((other) => other !== directory && isInside(directory, other)),
   )
@@ -67,8 +78,7 @@ export function startRelease(
   // A directory can be both a chart and a kustomization. It is then rendered as a chart if the release has Helm
   // settings.
   if (isChart(path) && helm !== undefined) return [startChartPart(repository, path, { ...release, helm })]
-  if (repository.kustomizer.kustomizationAt(path) !== undefined)
-    return [startKustomizationPart(repository, path, release)]
+  if (usesKustomizationAt(repository, path, release)) return [startKustomizationPart(repository, path, release)]
   return isChart(path)
     ? [startChartPart(repository, path, release)]
     : startPlainDirectoryParts(repository, path, release)
@@ -91,8 +101,8 @@ export function startKustomizationPart(
   )
   if (components.some((entry) => !isInside(resolve(directory, entry), repository.root)))
     throw new InputError('a component is outside the repository')
-  const roots = ['.', ...components, ...stringsOf(generatedFields?.['resources'])].map((entry) =>
-    resolve(directory, entry),
+  const roots = [...(generatedFields ? [] : ['.']), ...components, ...stringsOf(generatedFields?.['resources'])].map(
+    (entry) => resolve(directory, entry),
   )
   const readPaths = roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.inputPathsOf(path) : path))
   const isIgnored = buildSourceIgnoreFilter(repository.root, release)
@@ -101,6 +111,7 @@ export function startKustomizationPart(
   const { waitForOutput, omittedRemotes, resourcePaths } = repository.kustomizer.startRendering(
     directory,
     kustomizeEdits && { ...kustomizeEdits, ...generatedFields, components },
+    generatedFields !== undefined,
   )
   return {
     inputPath: resolve(directory),
