@@ -87,7 +87,7 @@ export function vendorAnnotationChanges(before: Input, after: Input): ChangedVal
  * simulated. Those that match `tuningAnnotationPattern` are skipped too, unless they contain `auth` or belong to
  * external-dns.
  */
-function comparedVendorAnnotations(object: KubeObject): ObjectValues['values'] {
+export function comparedVendorAnnotations(object: KubeObject): ObjectValues['values'] {
   const { annotations = {} } = object.metadata ?? {}
   const isSimulated = (key: string): boolean => object.kind === 'Ingress' && key.startsWith(nginxAnnotationPrefix)
   const isHarmless = (key: string): boolean => tuningAnnotationPattern.test(key) && !/auth/.test(key)

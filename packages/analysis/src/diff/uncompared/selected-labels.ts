@@ -10,6 +10,24 @@ import { comparableContentOf, type NamedContent } from './not-modelled.ts'
 
 const meshLabel = /istio|linkerd|kuma\.io|cilium/
 
+/** The formats of vendor policies are unknown, so every word in a policy counts as a possible label key. */
+const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
+  new Set(policies.flatMap((one) => JSON.stringify(comparableContentOf(one)).split(/[^\w./-]+/)))
+
+/** Returns a predicate for the Pod labels that a Service, a policy or a service mesh may select by. */
+export function buildPodLabelFilter(allObjects: readonly KubeObject[]): (key: string, value: unknown) => boolean {
+  const vendorPolicyKeys = keysIn(allObjects.filter(isVendorNetworking))
+  const specs = allObjects
+    .filter(({ kind = '' }) => kind === 'Service' || kind.endsWith('NetworkPolicy'))
+    .map((one) => JSON.stringify((one as { spec?: unknown }).spec))
+    .join()
+  // A selector has the label itself, or an expression about its key.
+  const mentions = (key: string, value: unknown): boolean =>
+    specs.includes(`${JSON.stringify(key)}:${JSON.stringify(value)}`)
+  return (key, value) =>
+    meshLabel.test(key) || vendorPolicyKeys.has(key) || mentions(key, value) || mentions('key', key)
+}
+
 /**
  * Returns the labels of Namespaces and Pod templates that a service mesh or a vendor's policy may select by, and the
  * mesh's annotations. For Namespaces, it also returns the labels that NetworkPolicies mention.
@@ -18,9 +36,6 @@ export function labelsUsedBySelectors(
   objects: readonly KubeObject[],
   allObjects: readonly KubeObject[],
 ): readonly NamedContent[] {
-  // The formats of vendor policies are unknown, so every word in a policy counts as a possible label key.
-  const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
-    new Set(policies.flatMap((one) => JSON.stringify(comparableContentOf(one)).split(/[^\w./-]+/)))
   const vendorPolicyKeys = keysIn(allObjects.filter(isVendorNetworking))
   const networkPolicyKeys = keysIn(allObjects.filter(({ kind }) => kind === 'NetworkPolicy'))
   return objects.flatMap((object): readonly NamedContent[] => {
