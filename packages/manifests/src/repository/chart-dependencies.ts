@@ -2,10 +2,11 @@
 // commit them. They are added to a copy of the chart, or removed from it if they may not be downloaded.
 // Source: `Manager.Build` of Helm, which Argo CD runs, and `DependencyManager.Build` of Flux's source-controller.
 import { cpSync, existsSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { InputError, type Skipped } from '@kubewire/analysis'
 import { leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
 import { fieldsOf, listOf, textOf, type UnvalidatedFields } from '../fields.ts'
+import { readChartTexts } from '../helm/chart-files.ts'
 import { isInside } from '../kustomizations.ts'
 import { isChart, isDirectory, readFileText } from '../read-file.ts'
 import { startProgram } from '../render.ts'
@@ -27,19 +28,28 @@ const readFields = (file: string): UnvalidatedFields =>
 const readDependencies = (file: string): readonly UnvalidatedFields[] =>
   listOf(readFields(file)['dependencies']).map(fieldsOf)
 
-/** A chart with `apiVersion: v1` lists its dependencies in requirements.yaml. */
-const dependencyFileOf = (chart: string, extension: 'yaml' | 'lock'): string =>
-  [join(chart, `requirements.${extension}`)].find(existsSync) ?? join(chart, `Chart.${extension}`)
+/** A chart with `apiVersion: v1` lists its dependencies in requirements.yaml. Without that list, the file is unused. */
+function dependencyFileOf(chart: string, extension: 'yaml' | 'lock'): string {
+  const requirements = join(chart, `requirements.${extension}`)
+  return 'dependencies' in readFields(requirements) ? requirements : join(chart, `Chart.${extension}`)
+}
+
+/** Returns the name of an entry of `charts`, which is an unpacked chart or an archive. */
+function vendoredNameOf(path: string): unknown {
+  if (isChart(path)) return readFields(join(path, 'Chart.yaml'))['name']
+  // Helm packages the chart `redis` as `redis-1.2.3.tgz`, but accepts any other name.
+  const name = basename(path).replace(/-v?\d+\.\d+.*\.tgz$/, '')
+  if (!name.endsWith('.tgz')) return name
+  const [metadata = ''] = readChartTexts(path, /^Chart\.yaml$/)
+  return fieldsOf(parseYamlOrKeepText(metadata))['name']
+}
 
 /** Returns the dependencies that are not in the chart's `charts` directory. `root` is the repository root. */
 export function findUnvendoredDependencies(chart: string, root: string): readonly ChartDependency[] {
   if (!isChart(chart)) return []
   const chartsDirectory = join(chart, 'charts')
-  // A dependency is either an unpacked chart, or an archive such as `redis-1.2.3.tgz` for the chart `redis`.
   const vendoredNames = (isDirectory(chartsDirectory) ? readdirSync(chartsDirectory) : []).map((entry) =>
-    isChart(join(chartsDirectory, entry))
-      ? readFields(join(chartsDirectory, entry, 'Chart.yaml'))['name']
-      : entry.replace(/-v?\d+\.\d+.*\.tgz$/, ''),
+    vendoredNameOf(join(chartsDirectory, entry)),
   )
   const declared = readDependencies(dependencyFileOf(chart, 'yaml'))
   const locked = readDependencies(dependencyFileOf(chart, 'lock'))
