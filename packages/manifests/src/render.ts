@@ -5,6 +5,7 @@ import { resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
 import { helmApiVersions } from '@kubewire/analysis/internal'
 import type { Release } from './gitops/release.ts'
+import { readChartTexts } from './helm/chart-files.ts'
 import { readFileText } from './read-file.ts'
 import type { RenderInputs } from './unstable/field-sources.ts'
 import { readInputFiles, startPinned } from './unstable/render-twice.ts'
@@ -116,17 +117,16 @@ export function startHelmTemplate(
     )
   // Values from a pipe or a URL cannot be read again, so what is behind a field would be unknown.
   if (!values.every((file) => existsSync(file) && statSync(file).isFile())) return start()
-  return startPinned(workspace.unstableFields, start, () => {
-    const files = readInputFiles(chart, [chart])
-    return {
-      // A downloaded chart is identified by its address and version.
-      ...(remoteChart ? { files: new Map(), downloadedTexts: [...files.values()] } : { files }),
-      values: values.map((file) => readFileText(file)),
-      set: [...set, ...setString],
-      parameters: [release, namespace, remoteChart ?? false],
-      isRemote: false,
-    }
-  })
+  return startPinned(workspace.unstableFields, start, () => ({
+    // A downloaded chart is identified by its address and version.
+    ...(remoteChart
+      ? { files: new Map(), downloadedTexts: readChartTexts(chart, /./) }
+      : { files: readInputFiles(chart, [chart]) }),
+    values: values.map((file) => readFileText(file)),
+    set: [...set, ...setString],
+    parameters: [release, namespace, remoteChart ?? false],
+    isRemote: false,
+  }))
 }
 
 /**
@@ -177,6 +177,10 @@ export function startProgram(
     if (failure.code === 'ENOENT')
       throw new InputError(
         `cannot render ${directory}: ${program} is not on PATH; install it, or pipe rendered manifests to -f -`,
+      )
+    if (stderr.includes('unknown flag: --skip-schema-validation'))
+      throw new InputError(
+        `cannot render ${directory}: the values.schema.json of a chart needs a download; pass --allow-downloads, or install Helm 3.16 or later, which can skip it`,
       )
     const errorText = stderr
       .replaceAll(/^# Warning.*/gm, '')
