@@ -4,6 +4,7 @@
 
 import { rmSync, writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
+import { fieldsOf, textOf, type UnvalidatedFields } from '../fields.ts'
 import { listFilesFollowingLinks, readFileText } from '../read-file.ts'
 import { isMapping } from '../schema.ts'
 import type { Workspace } from '../workspace.ts'
@@ -14,6 +15,8 @@ const schemaFile = inAnySubchart('values\\.schema\\.json')
 const standardDraft = /^https?:\/\/json-schema\.org\/(?:draft-0[467]\/|draft\/(?:2019-09|2020-12)\/)?schema#?$/
 /** Below these keywords, a subschema that accepts more can make the whole schema accept less. */
 const nonMonotonicKeyword = /"(?:oneOf|not|if|maxContains|unevaluated\w+)":/
+/** The name of an added definition that accepts every value. */
+const anyValue = 'kubewire-any'
 
 /** Reports whether a schema of the chart or of a subchart refers to another document. */
 export function hasRemoteSchemas(chart: string): boolean {
@@ -36,23 +39,72 @@ export function withLocalSchemas(workspace: Workspace, chart: string): string {
 
 /** Returns a schema that accepts at least the same values, and refers to no other document. */
 function withoutRemoteRefs(text: string): string {
-  let hasRemoteRefs = false
-  const prune = (_key: string, node: unknown): unknown => {
-    if (!isMapping(node)) return node
-    const { $ref, $dynamicRef, $recursiveRef, $schema, $id, $defs, definitions } = node
-    const isRemote =
-      [$ref, $dynamicRef, $recursiveRef].some((ref) => typeof ref === 'string' && !ref.startsWith('#')) ||
-      (typeof $schema === 'string' && !standardDraft.test($schema))
-    hasRemoteRefs ||= isRemote
-    // Older drafts ignore the keywords beside `$ref`, so only what other references may point to is kept.
-    return isRemote ? { $id, $defs, definitions } : node
-  }
+  let schema: unknown
   try {
-    const pruned = JSON.stringify(JSON.parse(text, prune))
-    if (!hasRemoteRefs) return text
-    return nonMonotonicKeyword.test(pruned) ? '{}' : pruned
+    schema = JSON.parse(text)
   } catch {
     // Helm reports the syntax error.
     return text
   }
+  if (!isMapping(schema)) return text
+  const root = schema
+  const idKey = String(root['$schema']).includes('draft-04') ? 'id' : '$id'
+  let isEdited = false
+  let isWeakened = false
+  // A "resource" is the root or a subschema with its own id. Pointers count from the nearest one.
+  const resources: Record<string, unknown>[] = []
+  const visit = (node: unknown, isInRootResource: boolean): void => {
+    if (Array.isArray(node)) for (const item of node) visit(item, isInRootResource)
+    if (!isMapping(node)) return
+    const fields: Record<string, unknown> = node
+    const isResource = node === root || isRemote(fields[idKey])
+    if (isResource) resources.push(fields)
+    const startsAtRoot = node === root || (isInRootResource && !isResource)
+    const { $ref } = fields
+    const removedKeys = findUnresolvableKeys(fields)
+    for (const key of removedKeys) delete fields[key]
+    isWeakened ||= removedKeys.length > 0
+    if (isRemote($ref) && '$ref' in fields) {
+      const pointer = startsAtRoot ? findOwnDefinition(root, idKey, $ref) : undefined
+      // The reference is redirected, because older drafts ignore the keywords beside one.
+      fields['$ref'] = pointer ?? `#/definitions/${anyValue}`
+      isWeakened ||= pointer === undefined
+      isEdited = true
+    }
+    for (const inner of Object.values(fields)) visit(inner, startsAtRoot)
+  }
+  visit(root, true)
+  if (!isWeakened) return isEdited ? JSON.stringify(root) : text
+  for (const resource of resources) resource['definitions'] = { ...fieldsOf(resource['definitions']), [anyValue]: {} }
+  const weakened = JSON.stringify(root)
+  return nonMonotonicKeyword.test(weakened) ? '{}' : weakened
+}
+
+const isRemote = (ref: unknown): ref is string => typeof ref === 'string' && !ref.startsWith('#')
+
+/** Returns the keywords, other than `$ref`, that depend on another document. */
+function findUnresolvableKeys(node: UnvalidatedFields): readonly string[] {
+  const { $schema } = node
+  // The keywords of an unknown draft may mean anything, so only what other references may point to is kept.
+  return typeof $schema === 'string' && !standardDraft.test($schema)
+    ? Object.keys(node).filter((key) => !['$id', '$defs', 'definitions'].includes(key))
+    : ['$dynamicRef', '$recursiveRef'].filter((key) => isRemote(node[key]))
+}
+
+/** If `ref` names the schema or one of its definitions by id, returns a pointer to the same place. */
+function findOwnDefinition(root: UnvalidatedFields, idKey: string, ref: string): string | undefined {
+  const unknownBase = 'file:///values.schema.json'
+  const base = URL.parse(textOf(root[idKey]) ?? '', unknownBase)?.href
+  const documentOf = (url: string): string | undefined => URL.parse(url, base)?.href.split('#')[0]
+  const [, fragment = ''] = ref.split('#')
+  const target = documentOf(ref)
+  if (target === undefined || !/^(?:\/|$)/.test(fragment)) return undefined
+  if (target === documentOf('')) return `#${fragment}`
+  for (const keyword of ['$defs', 'definitions'])
+    for (const [name, definition] of Object.entries(fieldsOf(root[keyword]))) {
+      const id = fieldsOf(definition)[idKey]
+      if (isRemote(id) && documentOf(id) === target)
+        return `#/${keyword}/${encodeURIComponent(name.replaceAll('~', '~0').replaceAll('/', '~1'))}${fragment}`
+    }
+  return undefined
 }
