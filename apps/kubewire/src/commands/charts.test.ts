@@ -6,12 +6,13 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { isInstalled } from '@kubewire/manifests/internal'
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { runCli } from '../run-cli.ts'
 
 const hasRenderers = isInstalled('helm') && isInstalled('kubectl')
 const scratch = mkdtempSync(join(tmpdir(), 'charts-'))
 afterAll(() => rmSync(scratch, { recursive: true }))
+afterEach(() => vi.unstubAllEnvs())
 
 const print = (content) =>
   typeof content === 'string' || Buffer.isBuffer(content)
@@ -39,6 +40,12 @@ const failOn = ['exposed', 'lostProtections', 'cut', 'opened', 'notCompared']
 const diff = (before, after, ...flags) =>
   run('diff', repository(before), repository({ ...before, ...after }), `--fail-on=${failOn}`, ...flags)
 const helm = (cwd, ...args) => execFileSync('helm', args, { cwd, stdio: 'pipe' })
+/** Puts a `helm` on PATH that runs a line of shell before the real one. */
+function wrapHelm(line) {
+  const [directory, path] = [mkdtempSync(join(scratch, 'bin-')), process.env.PATH]
+  writeFileSync(join(directory, 'helm'), `#!/bin/sh\n${line}\nPATH='${path}' exec helm "$@"\n`, { mode: 0o700 })
+  vi.stubEnv('PATH', `${directory}:${path}`)
+}
 
 const object = (apiVersion, kind, name, spec) => ({ apiVersion, kind, metadata: { name }, spec })
 const service = (name, port = 80, more = {}) =>
@@ -194,6 +201,31 @@ describe.runIf(hasRenderers)('with a chart repository', () => {
       expect(requests()).toBe('')
     })
 
+    it('may be vendored under any file name', async () => {
+      const files = { ...umbrella({}), 'web/charts/any.tgz': readFileSync(join(served, 'db-1.0.0.tgz')) }
+      expect(await toDb(files, 'db', '--allow-downloads')).toMatch(/^0/)
+      expect(requests()).toBe('')
+    })
+
+    it('are read from Chart.yaml if requirements.yaml lists none', async () => {
+      const files = { ...umbrella({}), 'web/requirements.yaml': '# moved' }
+      expect(await toDb(files, 'db:5432', '--allow-downloads')).toMatch(/^0/)
+    })
+
+    it('that are packaged in a downloaded chart may have random fields', async () => {
+      const random = print(service('a', 80, { selector: { app: 'a{{ randAlphaNum 8 }}' } }))
+      const directory = repository({ ...chart('parent', {}, app('web')), ...chart('random', {}, random) })
+      helm(directory, 'package', 'random', '-d', 'parent/charts')
+      execFileSync('tar', ['czf', join(served, 'parent-1.0.0.tgz'), 'parent'], { cwd: directory })
+      helm(served, 'repo', 'index', '.')
+      const cluster = print([
+        object('source.toolkit.fluxcd.io/v1', 'HelmRepository', 'far', { url }),
+        helmRelease({ chart: 'parent', sourceRef: { kind: 'HelmRepository', name: 'far' } }),
+      ])
+      const before = { 'a.yaml': cluster, ...config([{ file: 'a.yaml' }]) }
+      expect(await diff(before, { 'a.yaml': `${cluster}# a` }, '--allow-downloads', '--fail-on=changes')).toMatch(/^0/)
+    })
+
     it('do not hide a template that prints no object', async () => {
       const files = { ...umbrella({}), 'web/templates/text.yaml': 'some text' }
       expect(await run('lint', '-f', join(repository(files), 'web'), '--allow-downloads')).toMatch(/^3/)
@@ -213,7 +245,44 @@ describe.runIf(hasRenderers)('with a chart repository', () => {
       return readFileSync(join(directory, 'web-1.0.0.tgz'))
     }
 
+    const byId = ($schema) => ({
+      $schema,
+      properties: { port: { $ref: `${url}/port.json` } },
+      $defs: { port: { $id: `${url}/port.json`, type: 'integer' } },
+    })
+    const byPointer = () => ({
+      properties: {
+        far: { $ref: `${url}/schema.json`, properties: { port: { type: 'integer' } } },
+        port: { $ref: '#/properties/far/properties/port' },
+      },
+    })
+    const draft7 = 'http://json-schema.org/draft-07/schema#'
+    const kustomized = () => ({
+      ...web({}),
+      'kustomization.yaml': 'helmGlobals: {chartHome: .}\nhelmCharts: [{name: web}]',
+    })
+
     it.each([
+      ['its own $id', () => lint(web({ port: 80 }, byId())), /^0/],
+      ['its own $id, with a wrong value', () => lint(web({ port: 'http' }, byId())), /^3.*port/s],
+      ['its own $id in draft 7', () => lint(web({ port: 'http' }, byId(draft7))), /^3.*port/s],
+      ['a pointer beside it', () => lint(web({ port: 80 }, byPointer())), /^0/],
+      ['a pointer beside it, with a wrong value', () => lint(web({ port: 'http' }, byPointer())), /^3.*integer/s],
+      [
+        'a subschema with an $id',
+        () => lint(web({}, { properties: { a: { $id: `${url}/a.json`, items: { $ref: 'b.json' } } } })),
+        /^0/,
+      ],
+      [
+        'a Helm that cannot skip schemas',
+        () => {
+          wrapHelm(
+            'case "$*" in *--skip-schema*) echo "Error: unknown flag: --skip-schema-validation" >&2; exit 1; esac',
+          )
+          return lint(kustomized(), '.')
+        },
+        /install Helm 3\.16/,
+      ],
       ['a chart', () => lint(web({ port: 80 })), /^0/],
       ['a chart with a wrong value', () => lint(web({ port: 'http' })), /^3.*port/s],
       ['oneOf', () => lint(web({}, { oneOf: [{ $ref: `${url}/a.json` }, { type: 'object' }] })), /^0/],
@@ -227,11 +296,7 @@ describe.runIf(hasRenderers)('with a chart repository', () => {
         () => lint({ ...chart('top', {}, ''), 'top/charts/web-1.0.0.tgz': packaged() }, 'top'),
         /^0/,
       ],
-      [
-        "a kustomization's chart",
-        () => lint({ ...web({}), 'kustomization.yaml': 'helmGlobals: {chartHome: .}\nhelmCharts: [{name: web}]' }, '.'),
-        /^0/,
-      ],
+      ["a kustomization's chart", () => lint(kustomized(), '.'), /^0/],
     ])('is not fetched for %s', async (_, command, result) => {
       expect(await command()).toMatch(result)
       expect(requests()).toBe('')
@@ -327,13 +392,75 @@ describe.runIf(hasRenderers)('a guard for a custom API', () => {
   const value = '{{ .Values.a }}'
   const cilium = object('cilium.io/v2', 'CiliumNetworkPolicy', 'web', { ingress: [{ fromCIDR: [value] }] })
   const monitoring = 'monitoring.coreos.com/v1'
+  const tierService = service('tier', 80, { selector: { tier: 'a' } })
+  const annotated = (key) => ({ ...service('a'), metadata: { name: 'a', annotations: { [key]: value } } })
+
+  it('that is closed lets harmlessValues trust an annotation behind it', async () => {
+    const before = {
+      ...files(guarded(has(monitoring), annotated('example.org/build')), 'a'),
+      ...config([{ chart: 'web' }], ['example.org/build']),
+    }
+    expect(await diff(before, withValue('b'))).toMatch(/^0/)
+  })
+
+  it.each([
+    ['is reviewed', ingress(`/${value}`), /^1.*because of: notCompared\n/s],
+    ['passes with a new image', deployment('a', value), /^0/],
+  ])('that is open has another branch, which %s', async (_, otherwise, result) => {
+    const before = files(guarded(has(gatewayApi), service('a'), otherwise), 'a', gateway)
+    expect(await diff(before, withValue('b'))).toMatch(result)
+  })
+
+  it.each([
+    ['is closed', 'far', /^1.*because of: exposed\n/s],
+    ['is open', 'near', /^1.*because of: notCompared\n/s],
+  ])('of the cluster near %s if its API is used in the cluster %s', async (_, cluster, result) => {
+    const application = (path, name) =>
+      object('argoproj.io/v1alpha1', 'Application', path, {
+        destination: { name, namespace: 'default' },
+        source: { repoURL: 'https://git.example/a', path },
+      })
+    const before = {
+      ...chart('web', {}, guarded(has(monitoring), '', ingress(value)), { a: '/shop' }),
+      'monitors/a.yaml': object(monitoring, 'ServiceMonitor', 'a', {}),
+      'apps.yaml': [application('web', 'near'), application('monitors', cluster)],
+      ...config([{ file: 'apps.yaml' }]),
+    }
+    expect(await diff(before, withValue('/'))).toMatch(result)
+  })
+
+  it.each([
+    ['a missing value', '{{ required "an API key is required" .Values.key }}'],
+    ['a check of values', '{{ if not .Values.key }}{{ fail "an API key is required" }}{{ end }}'],
+  ])('does not hide %s in the deployed branch', async (_, otherwise) => {
+    const template = guarded(has(gatewayApi), route, otherwise)
+    expect(await explain(files(template, '/shop'))).toMatch(/^3.*key is required/s)
+    expect(await explain(files(template, '/shop', gateway))).toMatch(/^0/)
+  })
+
+  it('is open if the chart refuses to render without it, although no object uses the API', async () => {
+    const template = guarded(has(monitoring), ingress(), '{{ fail "install the operator" }}')
+    expect(await explain(files(template, 'a'))).toMatch(/^0/)
+  })
+
+  it('that changes nothing costs one more rendering for all APIs', async () => {
+    const log = join(scratch, 'renderings')
+    wrapHelm(`echo "$1" >> ${log}`)
+    const unused = ['cilium.io/v2', 'traefik.io/v1alpha1', gatewayApi].map((api) => `{{ if ${has(api)} }}{{ end }}`)
+    expect(await diff(files(print(app('web')) + unused.join(''), 'a'), withValue('b'))).toMatch(/^0/)
+    expect(readFileSync(log, 'utf8').match(/template/g)).toHaveLength(4)
+  })
 
   it.each([
     ['a route', guarded(has(gatewayApi), route), 1],
     ["Cilium's policy", guarded(has('cilium.io/v2'), cilium), 1],
     ['the second of two choices', guarded(has('cilium.io/v2'), service('a'), guarded(has(gatewayApi), route)), 1],
     ['a field of a Service', guarded(has(monitoring), service('a', 80, { selector: { app: value } }), service('a')), 1],
-    ['a Pod label', guarded(has(monitoring), deployment('a', 'a:1', { tier: value })), 1],
+    ['a selected Pod label', guarded(has(monitoring), [deployment('a', 'a:1', { tier: value }), tierService]), 1],
+    ['an unused Pod label', guarded(has(monitoring), deployment('a', 'a:1', { version: value })), 0],
+    ["a controller's annotation", guarded(has(monitoring), annotated('example.org/build')), 1],
+    ["a tool's annotation", guarded(has(monitoring), annotated('prometheus.io/path')), 0],
+    ['a choice that another guard hides', guarded(has('cilium.io/v2'), '', guarded(has(gatewayApi), route)), 1],
     ['an image', guarded(has(monitoring), deployment('a', value)), 0],
     ['a ServiceMonitor', guarded(has(monitoring), object(monitoring, 'ServiceMonitor', 'a', { jobLabel: value })), 0],
     ['a new Service for metrics', guarded(`and (eq .Values.a "b") (${has(monitoring)})`, service('metrics')), 0],
@@ -371,7 +498,7 @@ describe.runIf(hasRenderers)('a guard for a custom API', () => {
       'prod.yaml': { replicas: 2 },
       ...config([{ chart: 'web', values: ['prod.yaml'] }, { file: 'others.yaml' }]),
     }
-    expect(await diff(before, withValue('/'))).toMatch(/^1.*fails because of: exposed\n/s)
+    expect(await diff(before, withValue('/'))).toMatch(/^1(?!.*in no environment).*fails because of: exposed/s)
   })
 
   it('is opened by a CRD that the change adds', async () => {
@@ -420,4 +547,49 @@ describe.runIf(hasRenderers)('a chart', () => {
     ['a .sourceignore for a template', { '.sourceignore': 'ingress.yaml' }, /^1.*because of: cut/s],
     ['a .sourceignore for other files', { '.sourceignore': '*.md', 'web/README.md': '' }, /^0/],
   ])('of a HelmRelease that gets %s', async (_, edit, result) => expect(await diff(deployed, edit)).toMatch(result))
+})
+
+describe.runIf(hasRenderers)('a kustomization', () => {
+  const listed = {
+    'top/web/kustomization.yaml': 'resources: [app.yaml]',
+    'top/web/app.yaml': app('web'),
+  }
+
+  it.each([
+    ['top/web/*.yaml', /^1.*because of: exposed/s],
+    ['kustomization.yaml', /^1.*because of: exposed/s],
+    ['top/web', /^0.*differ: 0 of 1/s],
+  ])('is compared unless its directory is excluded: %s', async (pattern, result) => {
+    const settings = { ...config([{ directory: 'top' }])['kubewire.yaml'], exclude: [pattern] }
+    const before = { ...listed, 'top/a.yaml': service('a'), 'top/web/more.yaml': ingress(), 'kubewire.yaml': settings }
+    expect(await diff(before, { 'top/web/kustomization.yaml': 'resources: [app.yaml, more.yaml]' })).toMatch(result)
+  })
+
+  const flux = (spec, ignore) => [
+    object('source.toolkit.fluxcd.io/v1', 'GitRepository', 'git', { url: 'https://git.example/a', ignore }),
+    object('kustomize.toolkit.fluxcd.io/v1', 'Kustomization', 'web', {
+      path: './top/web',
+      sourceRef: { kind: 'GitRepository', name: 'git' },
+      ...spec,
+    }),
+  ]
+
+  it.each([
+    ['.sourceignore', flux(), 'kustomization.yaml', true],
+    ['spec.ignore', flux({}, 'kustomization.yaml'), '', true],
+    ['.sourceignore, in a subdirectory', flux({ path: './top' }), 'kustomization.yaml', true],
+    ['.sourceignore, with edits', flux({ targetNamespace: 'shop' }), 'kustomization.yaml', true],
+    ['nothing', flux(), '*.md', false],
+  ])('that is ignored by %s decides whether Flux deploys an unlisted file', async (_, objects, ignored, isDeployed) => {
+    const before = {
+      ...listed,
+      'top/web/more.yaml': ingress('/shop'),
+      'flux.yaml': objects,
+      '.sourceignore': ignored,
+      ...config([{ file: 'flux.yaml' }]),
+    }
+    expect(await diff(before, { 'top/web/more.yaml': ingress() })).toMatch(
+      isDeployed ? /^1.*because of: exposed\n/s : /nothing renders/,
+    )
+  })
 })
