@@ -68,7 +68,12 @@ export const inputFlags: typeof fileFlags & typeof directoryFlags = { ...fileFla
 export type InputValues = ClusterFlagValues & SourceValues
 
 /** The flag values that select files. If `environment` is set, `filename` lists that environment's sources. */
-export type SourceValues = FileFlags & { readonly var?: readonly string[]; readonly environment?: Environment }
+export type SourceValues = FileFlags & {
+  readonly var?: readonly string[]
+  readonly environment?: Environment
+  /** The texts of the pipes that were already read, by path. */
+  readonly pipeTexts?: ReadonlyMap<string, string>
+}
 
 /** Returns the paths of `-f` and `-k`. */
 export function inputPathsOf({ filename, kustomize = [] }: FileFlags): readonly string[] {
@@ -153,9 +158,9 @@ export async function readFiles(
       chartApis,
     })
   // Read single files and standard input here, because that is asynchronous. `loadFiles` reads the directories.
-  const preloadedTexts = new Map<string, string>()
+  const preloadedTexts = new Map(values.pipeTexts)
   for (const path of values.filename)
-    if (!isDirectory(path)) preloadedTexts.set(path, await readFileOrStdin(path, output))
+    if (!isDirectory(path) && !preloadedTexts.has(path)) preloadedTexts.set(path, await readFileOrStdin(path, output))
   const input = loadFiles(
     { ...values, variables: parseVarFlags(values.var) },
     { preloadedTexts, onProgress, unstableFields, chartApis },

@@ -1,0 +1,47 @@
+// Keeps the text of the pipes that the command line names, because a pipe can be read only once.
+
+import { statSync } from 'node:fs'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { readFileOrStdin } from '../../input/read-text.ts'
+import type { Output } from '../../output/output.ts'
+
+/** Reads those paths that are neither a regular file nor a directory. Returns their texts by path. */
+export async function readPipes(paths: readonly string[], output: Output): Promise<ReadonlyMap<string, string>> {
+  const texts = new Map<string, string>()
+  for (const path of new Set(paths.filter(isPipe))) texts.set(path, await readFileOrStdin(path, output))
+  return texts
+}
+
+/** Calls `use` with the paths, each pipe replaced by a private temporary file that another program can read. */
+export async function withPipesAsFiles<T>(
+  paths: readonly string[],
+  pipeTexts: ReadonlyMap<string, string>,
+  use: (files: readonly string[]) => Promise<T>,
+): Promise<T> {
+  if (!paths.some((path) => pipeTexts.has(path))) return use(paths)
+  const directory = await mkdtemp(join(tmpdir(), 'kubewire-'))
+  try {
+    const files = paths.map(async (path, at) => {
+      const text = pipeTexts.get(path)
+      if (text === undefined) return path
+      const file = join(directory, `pipe-${at + 1}.yaml`)
+      await writeFile(file, text)
+      return file
+    })
+    return await use(await Promise.all(files))
+  } finally {
+    await rm(directory, { recursive: true, force: true })
+  }
+}
+
+function isPipe(path: string): boolean {
+  try {
+    const info = statSync(path)
+    return !info.isFile() && !info.isDirectory()
+  } catch {
+    // Reading the path reports the error.
+    return false
+  }
+}
