@@ -35,6 +35,7 @@ export { isInside, repositoryRoot } from './kustomizations.ts'
 export { loadPaths } from './load-manifests.ts'
 export { checkManifestSize, isChart, isDirectory, readFileText, unreadablePathError } from './read-file.ts'
 export { onPathRead } from './read-paths.ts'
+export { mayBeGeneratorSource } from './repository/generator-sources.ts'
 export {
   decodeValue,
   isMapping,

@@ -87,3 +87,8 @@ export function findGeneratorSources(
 export function mayBeImported(path: string): boolean {
   return languages.some(({ pathPattern, hasImports }) => hasImports && pathPattern.test(path))
 }
+
+/** Reports whether `findGeneratorSources` reads a file. */
+export function mayBeGeneratorSource(path: string): boolean {
+  return languages.some(({ pathPattern }) => pathPattern.test(path))
+}

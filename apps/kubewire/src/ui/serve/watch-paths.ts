@@ -3,7 +3,7 @@
 import { type Dirent, readdirSync, realpathSync, type Stats, statSync, watch } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { watchDirectories } from '@kubewire/kube-model/internal'
-import { isChart, onPathRead } from '@kubewire/manifests/internal'
+import { isChart, mayBeGeneratorSource, onPathRead } from '@kubewire/manifests/internal'
 import { Observable } from 'rxjs'
 
 /** Follows the paths of a read. */
@@ -79,10 +79,11 @@ function fingerprintAt(path: string, timeMs: number): string | undefined {
 }
 
 /**
- * Covers the names in a directory, its manifests, and every file of a chart. Other subdirectories are paths of their
- * own, if they were read. `ancestors` has the real paths of the directories being visited, to stop at a cycle of links.
+ * Covers a directory's manifests, the names of its other entries that may be read, and every file of a chart. Those
+ * entries are paths of their own, if they were read. `ancestors` has the real paths of the directories being visited,
+ * to stop at a cycle of links.
  */
-function readPathState(path: string, isInChart = false, ancestors: readonly string[] = []): PathState {
+export function readPathState(path: string, isInChart = false, ancestors: readonly string[] = []): PathState {
   let info: Stats
   let real: string
   let entries: readonly Dirent[]
@@ -93,27 +94,38 @@ function readPathState(path: string, isInChart = false, ancestors: readonly stri
   } catch (error) {
     return { fingerprint: String(error), lastChangeMs: 0, directories: [dirname(path)] }
   }
-  if (!info.isDirectory()) {
-    // A pipe has no content to compare.
-    const fingerprint = info.isFile() ? [info.ino, info.size, info.mtimeMs, info.ctimeMs].join() : ''
+  if (info.isFile()) {
+    const fingerprint = [info.ino, info.size, info.mtimeMs, info.ctimeMs].join()
     return { fingerprint, lastChangeMs: info.ctimeMs, directories: [dirname(path), dirname(real)] }
   }
+  // A pipe has no content to compare.
+  if (!info.isDirectory()) return { fingerprint: '', lastChangeMs: 0, directories: [dirname(path)] }
   const coversAll = isInChart || isChart(path)
   const parts = entries.flatMap((entry) => {
     const { name } = entry
     const child = join(path, name)
     if (name === '.git' || name === 'node_modules') return []
     const isManifest = /\.(?:ya?ml|json)$|^Kustomization$/.test(name)
-    if (coversAll || isManifest || (entry.isDirectory() && isChart(child)))
+    if ((coversAll && !isLog(child)) || isManifest || (entry.isDirectory() && (coversAll || isChart(child))))
       return { name, ...readPathState(child, coversAll, [...ancestors, real]) }
-    // An editor's swap file is no change.
-    return name.startsWith('.') && !entry.isDirectory()
-      ? []
-      : { name, fingerprint: '', lastChangeMs: 0, directories: [] }
+    return coversAll || mayBeRead(entry) ? { name, fingerprint: '', lastChangeMs: 0, directories: [] } : []
   })
   return {
     fingerprint: `directory ${parts.map(({ name, fingerprint }) => `${name}/${fingerprint}`).join('\0')}`,
     lastChangeMs: parts.reduce((latest, { lastChangeMs }) => Math.max(latest, lastChangeMs), info.ctimeMs),
     directories: [...new Set([path, ...parts.flatMap(({ directories }) => directories)])],
   }
+}
+
+/** Reports whether the reader may look at an entry that is no manifest. */
+function mayBeRead(entry: Dirent): boolean {
+  const { name } = entry
+  if (entry.isDirectory() || name === '.sourceignore') return true
+  // An editor's swap file is no change.
+  return !name.startsWith('.') && (entry.isSymbolicLink() || mayBeGeneratorSource(name))
+}
+
+/** A growing log does not change a chart's output. Below `templates`, Helm renders a file of any name. */
+function isLog(path: string): boolean {
+  return /\.log$|[/\\]nohup\.out$/.test(path) && !/[/\\]templates[/\\]/.test(path)
 }
