@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { app, deployment, endpointSlice, object, peer, pod, policy, service } from '../../fixtures/objects.ts'
-import { toInput } from '../../input/to-input.ts'
+import { clusterInput, toInput } from '../../input/to-input.ts'
 import { createServiceCallersLookup } from './callers.ts'
 
 const workloads = [...app('shop/api'), ...['shop/web', 'shop/job', 'ops/a', 'ops/b'].map((key) => deployment(key))]
@@ -98,4 +98,14 @@ it('knows nothing of a Service that is not in the input, or has no port', () => 
 
 it('has no example where the backend is the only workload', () => {
   expect(brief(createServiceCallersLookup(toInput(app('shop/api')))(api))).toEqual(['80/TCP: any Pod (undefined)'])
+})
+
+it('counts only the Pods of a cluster, and not the templates of its workloads', () => {
+  const live = (key) => ({ ...deployment(key), metadata: { ...deployment(key).metadata, uid: key } })
+  const running = ['api-1', 'api-2', 'web-1'].map((name, at) => pod(`shop/${name}`, `10.1.0.${at + 1}`, owned))
+  const objects = [service('shop/api'), ...running, ...['shop/api', 'shop/web', 'shop/idle'].map(live)]
+  const surveyLive = (...more) => createServiceCallersLookup(clusterInput([...objects, ...more]))(api)
+  expect(surveyLive().workloads).toEqual([{ kind: 'Pod', namespace: 'shop', name: 'api-2' }])
+  expect(brief(surveyLive())).toEqual(['80/TCP: any Pod (web-1)'])
+  expect(brief(surveyLive(from(peer('api'), peer('web'))))).toEqual(['80/TCP: shop/web-1 (web-1)'])
 })

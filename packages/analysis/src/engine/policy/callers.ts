@@ -5,8 +5,10 @@
 // a workload's Pod template, or a placeholder that was inferred from a Service's selector.
 
 import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
+import { podIndex } from '../../input/pod-index.ts'
 import { typicalDnsPod } from '../../policy/network-policy.ts'
 import { peerOf } from '../clients/peers.ts'
 import { createExplainContext, type ExplainContext } from '../explain-context.ts'
@@ -54,7 +56,11 @@ const unknownPod: KnownPod = { ...typicalDnsPod, namespace: '(another)', labels:
  * large cluster is slow.
  */
 export function createServiceCallersLookup(input: Input): (service: ObjectRef) => ServiceCallers {
-  const context = createExplainContext(input, {})
+  const wholeContext = createExplainContext(input, {})
+  // A cluster has the real Pods. A workload's template would repeat them, or stand for Pods that do not run.
+  const context = input.isCluster
+    ? { ...wholeContext, pods: podIndex(input.objects.filter(({ kind }) => kind === 'Pod')) }
+    : wholeContext
   // A `Callee` is one port of a Service, with its endpoints. Its `destinationName` names the Service.
   const portsByService = groupBy(buildCallees(context).values(), ({ destinationName }) => destinationName)
   const clients = distinctClients(context)
@@ -104,10 +110,12 @@ function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonl
  */
 function distinctClients(context: ExplainContext): readonly KnownPod[] {
   const pods = [...indexClientPods(context).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
-  const keyOf = ({ ref, object, namespace, labels }: KnownPod): string =>
-    ref.kind === 'Pod' && object.metadata?.ownerReferences?.length ? JSON.stringify([namespace, labels]) : printRef(ref)
-  return [...groupBy(pods, keyOf).values()].flatMap((group) => group.slice(0, 1))
+  return [...groupBy(pods, replicaKeyOf).values()].flatMap((group) => group.slice(0, 1))
 }
+
+const replicaKeyOf = memoizeByIdentity(({ ref, object, namespace, labels }: KnownPod): string =>
+  ref.kind === 'Pod' && object.metadata?.ownerReferences?.length ? JSON.stringify([namespace, labels]) : printRef(ref),
+)
 
 /**
  * Groups the clients that may connect to one port, as broadly as possible: all Pods, then whole namespaces, then single
@@ -119,7 +127,7 @@ function groupAllowedCallers(
   callee: Callee,
 ): readonly CallerGroup[] {
   const isBackend = (pod: KnownPod): boolean =>
-    callee.endpoints.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
+    callee.endpoints.some(({ peer }) => peer.kind === 'pod' && replicaKeyOf(peer.pod) === replicaKeyOf(pod))
   const accessByPod = clients
     .filter((pod) => !isBackend(pod))
     .map((pod) => ({ pod, access: evaluatePolicyAccess(context, peerOf(pod), callee) }))
