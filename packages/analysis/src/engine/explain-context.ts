@@ -39,6 +39,8 @@ export interface ExplainOptions {
 export interface EngineOptions extends ExplainOptions {
   /** Default: `library`. */
   readonly syntax?: RemedySyntax
+  /** Keeps the input of each environment for later calls. The caller must not edit the objects between them. */
+  readonly reusesEnvironments?: boolean
 }
 
 /**

@@ -3,6 +3,7 @@
 // `hops` are the steps of that path, as found in the whole input.
 
 import { type KubeObject, printRef } from '@kubewire/kube-model'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import type { Hop } from '../engine/hop.ts'
 import {
@@ -18,7 +19,7 @@ import type { Input } from '../input/input.ts'
  * the host. Otherwise returns an empty list.
  */
 export function splitIntoEnvironments(
-  { input, notes }: ExplainContext,
+  { input, notes, options }: ExplainContext,
   hops: readonly Hop[],
   host: string,
 ): readonly Input[] {
@@ -47,7 +48,25 @@ export function splitIntoEnvironments(
       input,
       new Set(one.objects.map(printObjectRef).filter((name) => relevantRepeatedNames.has(name))),
     )
-  return chosen.map((one) => buildEnvironmentInput(input, one, conflictingDirectories(one)))
+  const build = options.reusesEnvironments ? reuseEnvironmentInput : buildEnvironmentInput
+  return chosen.map((one) => build(input, one, conflictingDirectories(one)))
+}
+
+/** Each kept environment holds its own indexes and models, so their number is limited. */
+const maxKeptEnvironments = 32
+
+const keptEnvironmentsOf = memoizeByIdentity((_: Input) => new Map<string, Input>())
+
+/** Like `buildEnvironmentInput`, but keeps the most recently used results. */
+function reuseEnvironmentInput(input: Input, chosen: Input, conflicting: readonly Input[]): Input {
+  const kept = keptEnvironmentsOf(input)
+  const key = JSON.stringify([chosen, ...conflicting].map(({ directory }) => directory))
+  const environment = kept.get(key) ?? buildEnvironmentInput(input, chosen, conflicting)
+  kept.delete(key)
+  kept.set(key, environment)
+  const [oldest = ''] = kept.keys()
+  if (kept.size > maxKeptEnvironments) kept.delete(oldest)
+  return environment
 }
 
 /**

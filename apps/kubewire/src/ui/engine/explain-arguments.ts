@@ -8,7 +8,14 @@ import type { ExplainTraceRequest } from './trace-request.ts'
 
 export function explainOptionsOf({ flags, isComplete = false }: ClusterDocument): EntryPointOptions {
   const { ingressOptions: ingress = {}, corefile } = flags
-  return { isComplete, ingress, proxy: proxySettingsOf(flags, ''), corefile, syntax: 'command' }
+  return {
+    isComplete,
+    ingress,
+    proxy: proxySettingsOf(flags, ''),
+    corefile,
+    syntax: 'command',
+    reusesEnvironments: true,
+  }
 }
 
 export function explainArgumentsOf(
