@@ -49,6 +49,8 @@ export interface EngineOptions extends ExplainOptions {
 export interface ExplainContext {
   readonly cluster: SimulatedCluster
   readonly input: Input
+  /** The input of all directories, if `input` is only one environment of it. */
+  readonly wholeInput?: Input
   readonly snapshot: ClusterSnapshot
   readonly options: EngineOptions
   readonly pods: PodIndex
@@ -131,6 +133,14 @@ export function missingObjectHop(
     })
   if (context.inputHasAll(ref.kind, ref.namespace))
     return failingHop(stage, { what: `${printRef(ref)} does not exist${hint}`, object: ref, ...problem })
+  const elsewhere = context.wholeInput?.positions.get(printRef(ref))
+  if (elsewhere !== undefined)
+    return unknownHop(stage, {
+      what: `${printRef(ref)} is in ${elsewhere.file}, but not in every directory that defines these objects`,
+      object: ref,
+      ...notInInput(context.input, ref),
+      fix: `read only one of the directories, or add the ${ref.kind} to each`,
+    })
   return unknownHop(stage, {
     what: `${printRef(ref)} ${context.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
     object: ref,

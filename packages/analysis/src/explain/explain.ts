@@ -120,6 +120,7 @@ async function followInEachEnvironment(
       break
     const environmentContext = {
       ...createExplainContext(input, options, question),
+      wholeInput: context.input,
       // These are shared, so that the notes of all environments end up in one diagnosis.
       notes: context.notes,
       unverifiedNotes: context.unverifiedNotes,

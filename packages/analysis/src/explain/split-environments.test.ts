@@ -39,3 +39,17 @@ it.each([1, 2, 3])('gives the same diagnoses with reused environments (seed %i)'
     expect(await explain(input, question, { reusesEnvironments: true })).toEqual(await explain(input, question))
   }
 })
+
+it.each([
+  ['only one directory has', [service('default/api')], 'is in a/x.yaml, but not in every directory'],
+  ['no directory has', [], 'is not in the files'],
+])('says where a Service is that %s', async (_, services, text) => {
+  const input = inputOf({
+    a: [deployment('default/api'), ...services],
+    b: [deployment('default/api')],
+    client: [deployment('default/web')],
+  })
+  const { verdict, summary } = await explain(input, { from: 'deploy/default/web', to: 'api:80' })
+  expect(verdict).toBe('unknown')
+  expect(summary).toContain(`Service default/api ${text}`)
+})
