@@ -110,3 +110,22 @@ it('counts what the map shows, and says what was not rendered', () => {
   expect(Object.fromEntries(counts)).toMatchObject({ namespaces: 1, services: services.length })
   expect(skippedInputLines).toEqual([expect.stringContaining('not rendered: 1 (Application argocd/a)')])
 })
+
+it.each([
+  ['the same Service', 'web', 'reaches', /^The configuration allows it/],
+  ['another Service', 'old', 'unknown', /^May not reach Service shop\/web/],
+])('marks a path that a second directory routes to %s', async (_, other, verdict, headline) => {
+  const front = (name) => `{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: front, namespace: shop},
+    spec: {ingressClassName: nginx, rules: [{host: shop.example.org, http: {paths: [${path('/', name)}]}}]}}`
+  const { objects, problems } = readManifests([
+    { name: 'apps/a.yaml', text: app('web', 'ClusterIP') + app('old', 'ClusterIP') },
+    { name: 'a/a.yaml', text: front(other) },
+    { name: 'b/a.yaml', text: front('web') },
+  ])
+  const placements = ['apps', 'apps', 'apps', 'apps', 'a', 'b'].map((directory) => ({ directory }))
+  const split = createEngine({ ...document, objects, problems, placements })
+  const web = split.summary.services.find(({ ref }) => ref.name === 'web')
+  expect((await split.surveyService(web)).marks).toMatchObject([{ verdict }])
+  const request = { kind: 'explain', from: '', to: web.entryPoints[0].url, service: 'shop/web' }
+  expect((await split.trace(request)).headline).toMatch(headline)
+})

@@ -49,8 +49,15 @@ export async function surveyService(
   return { ...callers, marks }
 }
 
+type Backend = NonNullable<Diagnosis['backends']>[number]
+
+/** Reports whether a backend belongs to the Service whose entry point is traced. */
+export function isBackendOf(request: ExplainTraceRequest, { service }: Backend): boolean {
+  return service !== undefined && keyOf({ metadata: service }) === request.service
+}
+
 /**
- * Derives the mark from the diagnosis of the entry point's trace. `reaches` becomes `unknown` if the request does not
+ * Derives the mark from the diagnosis of the entry point's trace. `reaches` becomes `unknown` if the request may not
  * arrive at the Service, as after a redirect. `unknown` becomes `login` or `restricted` if a protection is the reason.
  */
 export function markEntryPoint(
@@ -58,12 +65,15 @@ export function markEntryPoint(
   request: ExplainTraceRequest,
   { verdict, summary, hops, backends = [] }: Diagnosis,
 ): EntryPointMark {
-  if (
-    verdict === 'reaches' &&
-    !backends.some(({ service }) => service && keyOf({ metadata: service }) === request.service)
-  ) {
+  const isOwn = (backend: Backend): boolean => isBackendOf(request, backend)
+  if (verdict === 'reaches' && !backends.some(isOwn)) {
     const reason = `this request does not arrive at Service ${request.service}, and it is not known whether another does`
     return { verdict: 'unknown', summary: `${summary}, which is not Service ${request.service}`, reason }
+  }
+  // `backends` covers every alternative, such as each directory or controller that may route the request.
+  if (verdict === 'reaches' && hops.some(({ doubtsPath }) => doubtsPath) && !backends.every(isOwn)) {
+    const reason = `it is not known whether this request arrives at Service ${request.service} or at another`
+    return { verdict: 'unknown', summary: `${summary}; ${reason}`, reason }
   }
   if (verdict !== 'unknown') return { verdict, summary }
   const [question, options] = explainArgumentsOf(document, request)

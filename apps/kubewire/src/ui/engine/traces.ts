@@ -12,7 +12,7 @@ import type { TraceResult } from '../path/path.ts'
 import { buildIngressResult } from '../path/url-path.ts'
 import { type EngineContext, proxySettingsOf } from './engine-context.ts'
 import { explainArgumentsOf } from './explain-arguments.ts'
-import { markEntryPoint } from './survey-service.ts'
+import { isBackendOf, markEntryPoint } from './survey-service.ts'
 import type {
   DnsTraceRequest,
   ExplainTraceRequest,
@@ -47,7 +47,8 @@ async function traceEndToEnd(context: EngineContext, request: ExplainTraceReques
   if (reason === undefined) return result
   const remarks = [`Its mark on the map: ${reason}`, ...result.remarks]
   if (diagnosis.verdict !== 'reaches') return { ...result, remarks }
-  const headline = `Does not reach Service ${service}: ${diagnosis.hops.at(-1)?.what}`
+  const mayArrive = diagnosis.backends?.some((backend) => isBackendOf(request, backend))
+  const headline = `${mayArrive ? 'May' : 'Does'} not reach Service ${service}: ${diagnosis.hops.at(-1)?.what}`
   return { ...result, headline, tone: 'plain', remarks, assumptions: [] }
 }
 
