@@ -6,7 +6,6 @@ import { dirname, join, relative } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
 import { isDirectory, listFilesFollowingLinks, readFileText } from '../read-file.ts'
-import { copyInto, type Workspace } from '../workspace.ts'
 
 type ChartFile = readonly [pathInChart: string, content: Buffer]
 
@@ -28,12 +27,9 @@ export function readChartTexts(chart: string, pattern: RegExp): readonly string[
 /** Returns a pattern for `readChartTexts` that matches `path`, a regular expression, in a chart and its subcharts. */
 export const inAnySubchart = (path: string): RegExp => new RegExp(`^(?:charts/[^/]+/)*(?:${path})$`)
 
-/** Copies a chart into a temporary directory, which it returns. An archive is unpacked. */
-export function copyChart(workspace: Workspace, chart: string): string {
-  const directory = workspace.createTempDirectory()
-  if (isDirectory(chart)) return copyInto(directory, chart)
-  writeFiles(directory, unpack(readFileSync(chart)))
-  return directory
+/** Writes the files of a packaged chart into a directory. */
+export function unpackChart(archive: string, directory: string): void {
+  writeFiles(directory, unpack(readFileSync(archive)))
 }
 
 /** Replaces the packaged subcharts of a chart's copy with directories. */

@@ -10,7 +10,6 @@ import { dirname, join, relative, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
 import { InputError } from '@kubewire/analysis/errors'
 import { isEmpty, listOf, stringsOf, type UnvalidatedFields } from '../fields.ts'
-import { hasRemoteSchemas } from '../helm/local-schemas.ts'
 import {
   buildKustomization,
   findKustomizationFile,
@@ -20,6 +19,7 @@ import {
 } from '../kustomizations.ts'
 import { isChart, isDirectory, readFileText, readTextsAt } from '../read-file.ts'
 import { startKustomize, type WaitForOutput } from '../render.ts'
+import { hasRemoteSchemas } from '../templating/local-schemas.ts'
 import { readInputFiles } from '../unstable/render-twice.ts'
 import type { Workspace } from '../workspace.ts'
 import { createKustomizationGraph } from './kustomization-graph.ts'

@@ -3,8 +3,8 @@
 import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import type { Release } from '../gitops/release.ts'
-import { copyChart } from '../helm/chart-files.ts'
 import { type ChartOnDisk, startProgram } from '../render.ts'
+import { copyChart } from '../templating/copy-chart.ts'
 import type { Workspace } from '../workspace.ts'
 import {
   addLocalDependencies,

@@ -10,8 +10,8 @@ import type { Release } from '../gitops/release.ts'
 import { mergeHelmValues } from '../gitops/release-values.ts'
 import { buildSourceIgnoreFilter } from '../gitops/source-ignore.ts'
 import { createTemplateLocator, listChartTemplates } from '../helm/chart-output.ts'
-import { type StartedChart, startHelmChart } from '../helm/start-helm-chart.ts'
 import { isDirectory, listFilesFollowingLinks, readFileText } from '../read-file.ts'
+import { type StartedChart, startHelmChart } from '../templating/start-helm-chart.ts'
 import {
   type ChartDependency,
   digestDependencyInputs,

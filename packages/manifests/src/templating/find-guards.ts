@@ -1,8 +1,8 @@
 // Finds a chart's tests for custom APIs. chart-apis.ts defines the term "guard".
 
+import { isCustom, withGroupVersions } from '../helm/chart-apis.ts'
+import { inAnySubchart, readChartTexts } from '../helm/chart-files.ts'
 import { actionsOf } from '../unstable/template-lines.ts'
-import { isCustom, withGroupVersions } from './chart-apis.ts'
-import { inAnySubchart, readChartTexts } from './chart-files.ts'
 
 const apiPattern = /(?<![\w./-])[a-z0-9-]+(?:\.[a-z0-9-]+)+\/v\d+(?:(?:alpha|beta)\d+)?(?:\/[A-Z]\w*)?(?![\w/-])/g
 const templateFile = inAnySubchart('templates/.*')

@@ -5,10 +5,11 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { fieldsOf, textOf, type UnvalidatedFields } from '../fields.ts'
+import { inAnySubchart, readChartTexts, unpackSubcharts } from '../helm/chart-files.ts'
 import { listFilesFollowingLinks, readFileText } from '../read-file.ts'
 import { isMapping } from '../schema.ts'
 import type { Workspace } from '../workspace.ts'
-import { copyChart, inAnySubchart, readChartTexts, unpackSubcharts } from './chart-files.ts'
+import { copyChart } from './copy-chart.ts'
 
 const schemaFile = inAnySubchart('values\\.schema\\.json')
 /** The meta-schemas that are built into Helm. */
