@@ -95,6 +95,7 @@ it.each([
   ['another port of absent Pods', [], service(), service(8081)],
   ['a port name of absent Pods', [], service(), service('http')],
   ['another port of Pods that declare none', [web()], service(), service(8081)],
+  ['Pods that start to declare only another port', [service()], web(), declared(9090)],
   ['another port that the Pods do not declare', [declared(80)], service(), service(8081)],
   [
     'a variable that leaves the target port',
@@ -149,6 +150,8 @@ it.each([
   ['a target port that becomes its name', [declared(8080)], service(), service('http')],
   ["a backend's port that becomes its name", app, ingress({ number: 80 }), ingress({ name: 'http' })],
   ['a new image of Pods that declare no port', [service()], web(), web({ image: 'b' })],
+  ['Pods that start to declare the target port', [service()], web(), declared(8080)],
+  ['Pods that stop declaring only another port', [service()], declared(9090), web()],
   ['a workload that joins the files', [service(), route(), gateway()], [], web()],
   ['a reordered selector of absent Pods', [], service(8080, { a: 'a', b: 'b' }), service(8080, { b: 'b', a: 'a' })],
   ...Object.entries(secretWriters).map(([kind, writer]) => [

@@ -137,7 +137,8 @@ function checkDeclaredPort(
   return unknownHop('backend', {
     what: `the connection goes to port ${port} of ${name}, which declares ${declared === '' ? 'no port' : `only ${declared}`}`,
     ...((call && targetPortField(call, protocol)) ?? { object: pod.ref }),
-    reason: withNeeds(invalidField(selectorProblem ? 'spec.selector' : 'targetPort'), need),
+    // This differs from the assumption's need, so that `diff` reports an assumption that becomes a doubt.
+    reason: withNeeds(invalidField(selectorProblem ? 'spec.selector' : 'targetPort'), `${need}, which is not declared`),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
     // A selector that is too wide is the likelier cause, so it overrides the field and the fix.
     ...selectorProblem,
