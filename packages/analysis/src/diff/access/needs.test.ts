@@ -53,6 +53,16 @@ function gateway({ secret = 'a', namespaces = { from: 'All' }, annotations = {} 
   return object('Gateway', 'edge/public', { gatewayClassName: 'eg', listeners }, { annotations })
 }
 const selecting = (tier) => gateway({ namespaces: { from: 'Selector', selector: { matchLabels: { tier } } } })
+const open = { name: 'https', port: 443, protocol: 'HTTP', allowedRoutes: { namespaces: { from: 'All' } } }
+const byTier = (fields = {}, tier = 'a') => ({
+  ...open,
+  allowedRoutes: { namespaces: { from: 'Selector', selector: { matchLabels: { tier } } } },
+  ...fields,
+})
+const listening = (name, ...listeners) => object('Gateway', `edge/${name}`, { gatewayClassName: 'eg', listeners })
+const routeTo = (gatewayName, name = 'web') => route({ name, parents: [parent({ name: gatewayName })] })
+const twoGateways = [listening('public', open), listening('inner', byTier())]
+const unusedListener = byTier({ name: 'other', hostname: 'other.example.com' }, 'b')
 const certificate = (secretName) => object('Certificate', 'edge/a', { secretName })
 const secretWriters = {
   Certificate: certificate,
@@ -109,6 +119,15 @@ it.each([
     ...['a', 'b'].map(writer),
   ]),
   ['another label of an absent Namespace in a listener', [...app, route()], selecting('a'), selecting('b')],
+  ['a route that moves to a Gateway with a selector', [...app, ...twoGateways], routeTo('public'), routeTo('inner')],
+  ['a route that leaves a Gateway with a selector', [...app, ...twoGateways], routeTo('inner'), routeTo('public')],
+  ['a renamed route that moves to a selector', [...app, ...twoGateways], routeTo('public'), routeTo('inner', 'site')],
+  [
+    'a route that keeps only the listener with a selector',
+    [...app, listening('public', open, byTier({ name: 'inner', hostname: '*.example.org' }))],
+    routeTo('public'),
+    route({ parents: [parent({ sectionName: 'inner' })] }),
+  ],
   ['a new selector of a listener', [...app, route()], gateway(), selecting('a')],
   ...[
     ['an undecided egress', [admitting(byName, byTeam('monitoring')), egressTo(byTeam('shop'))]],
@@ -167,6 +186,15 @@ it.each([
   ['a Certificate that joins the files', [...app, route(), gateway()], [], certificate('a')],
   ['a renamed route of an absent Gateway', app, route(), route({ name: 'site' })],
   ['a renamed route whose Namespace a listener may select', [...app, selecting('a')], route(), route({ name: 'site' })],
+  ['an unused Gateway with a selector', [...app, route(), selecting('a')], [], listening('inner', byTier())],
+  ...[
+    ['a new', [], [unusedListener]],
+    ['a removed', [unusedListener], []],
+  ].map(([title, ...sides]) => [
+    `${title} listener with a selector that no route reaches`,
+    [...app, routeTo('public')],
+    ...sides.map((others) => listening('public', byTier(), ...others)),
+  ]),
   ['a renamed route beside a redirect', [...app, redirect('m')], route(), route({ name: 'a' })],
   ['reordered peers', [...app, admitted], admitting(byTeam('a'), block), admitting(block, byTeam('a'))],
   ['an unused label', [...app, admitting(byTeam('a')), egressTo(byTeam('b'))], unlabelled, client({ other: 'a' })],

@@ -1,8 +1,17 @@
 // A listener that admits namespaces by label rejects the routes of a Namespace that is not in the input. `diff` assumes
-// instead that they attach, so that their requests are compared, and compares what each listener needs of the Namespace.
+// instead that they attach, so that their requests are compared, and compares what each route needs of its Namespace.
 
 import { deepEqual, type KubeObject, printRef, refOf, snapshotOf } from '@kubewire/kube-model'
-import { type GatewaySnapshot, type Listener, wellFormed } from '@kubewire/kube-model/gateway'
+import {
+  anyHostname,
+  coversHostname,
+  type GatewayRoute,
+  type GatewaySnapshot,
+  type Listener,
+  parentKey,
+  servedHostnames,
+  wellFormed,
+} from '@kubewire/kube-model/gateway'
 import { printNeeds } from '../../cluster/doubt-reason.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
@@ -11,6 +20,7 @@ import { buildPolicyIndex } from '../../policy/policy-index.ts'
 import { titledListLines } from '../uncompared/changed-values.ts'
 
 type Inputs = readonly [before: Input, after: Input]
+type ParentRef = NonNullable<NonNullable<GatewayRoute['spec']>['parentRefs']>[number]
 
 /** A Gateway or ListenerSet. */
 interface ListenerOwner extends KubeObject {
@@ -19,7 +29,7 @@ interface ListenerOwner extends KubeObject {
 
 /**
  * Returns the inputs in which the routes of the Namespaces that both lack may attach, and a line for the report if a
- * listener needs other labels of them.
+ * route needs other labels of them.
  */
 export function assumeAttachments(inputs: Inputs): {
   readonly inputs: Inputs
@@ -32,13 +42,10 @@ export function assumeAttachments(inputs: Inputs): {
   const absent = hasSelector ? [...new Set(names)].filter(isAbsent) : []
   if (absent.length === 0) return { inputs, notCompared: [] }
   const [before, after] = inputs
-  const oldNeeds = new Map(ownersOf(before).map((owner) => [printRef(refOf(owner)), needsOf(before, owner, absent)]))
-  const changed = ownersOf(after)
-    .filter((owner) => !deepEqual(needsOf(after, owner, absent), oldNeeds.get(printRef(refOf(owner))) ?? []))
-    .map((owner) => printRef(refOf(owner)))
+  const title = 'routes whose listeners need other labels of a Namespace that is not in the input'
   return {
     inputs: [withAttachments(before, absent), withAttachments(after, absent)],
-    notCompared: titledListLines('listeners that select other labels of Namespaces that are not in the input', changed),
+    notCompared: titledListLines(title, findRoutesWithOtherNeeds(inputs, absent)),
   }
 }
 
@@ -57,15 +64,59 @@ function admits(input: Input, listener: Listener, namespace: string): PolicyMatc
   return selector !== undefined && matchNamespace(selector, namespace, buildPolicyIndex(input).environment)
 }
 
-function needsOf(input: Input, { spec }: ListenerOwner, absent: readonly string[]): readonly string[] {
-  return listenersOf(spec)
-    .flatMap((listener) =>
-      absent.flatMap((name) => {
-        const match = admits(input, listener, name)
-        return typeof match === 'object' ? `${listener.port} ${listener.hostname} ${printNeeds(match.reason)}` : []
-      }),
-    )
-    .sort()
+/** A port and hostname that a route is served on, if its Namespace meets the `need`. That is empty if it surely does. */
+interface Attachment {
+  readonly port: number
+  readonly hostname: string
+  readonly need: string
+}
+
+/** Compares each route with its old version or, if it may have been renamed, with the removed routes. */
+function findRoutesWithOtherNeeds([before, after]: Inputs, absent: readonly string[]): readonly string[] {
+  const [oldRoutes, newRoutes] = [attachmentsByRoute(before, absent), attachmentsByRoute(after, absent)]
+  const removed = [...oldRoutes].flatMap(([key, attachments]) => (newRoutes.has(key) ? [] : attachments))
+  return [...newRoutes].flatMap(([key, attachments]) =>
+    haveOtherNeeds(oldRoutes.get(key) ?? removed, attachments) ? key : [],
+  )
+}
+
+/** A port or host that only one side serves does not count, because the comparison of requests reports it. */
+function haveOtherNeeds(before: readonly Attachment[], after: readonly Attachment[]): boolean {
+  return [...before, ...after].some(({ port, hostname }) => {
+    const needsIn = (side: readonly Attachment[]): readonly string[] => {
+      const serving = side.filter((one) => one.port === port && coversHostname(one.hostname, hostname))
+      return [...new Set(serving.map(({ need }) => need))].sort()
+    }
+    const newNeeds = needsIn(after)
+    const oldNeeds = newNeeds.length > 0 ? needsIn(before) : []
+    return oldNeeds.length > 0 && !deepEqual(oldNeeds, newNeeds)
+  })
+}
+
+function attachmentsByRoute(input: Input, absent: readonly string[]): ReadonlyMap<string, readonly Attachment[]> {
+  const owners = new Map(ownersOf(input).map((owner) => [printRef(refOf(owner)), owner]))
+  const attachmentsOf = (route: GatewayRoute, parentRef: ParentRef): readonly Attachment[] => {
+    const owner = owners.get(parentKey(refOf(route), parentRef))
+    if (owner === undefined) return []
+    const { namespace = '' } = refOf(route)
+    const hostnames = route.spec?.hostnames?.length ? route.spec.hostnames : [anyHostname]
+    return listenersOf(owner.spec).flatMap((listener) => {
+      const { name, port, allowedRoutes } = listener
+      if ((parentRef.sectionName || name) !== name || (parentRef.port ?? port) !== port) return []
+      const from = allowedRoutes?.namespaces?.from ?? 'Same'
+      const isOwn = from === 'Same' && refOf(owner).namespace === namespace
+      const match = from === 'All' || isOwn || admits(input, listener, namespace)
+      if (match === false || (match !== true && !absent.includes(namespace))) return []
+      const need = match === true ? '' : printNeeds(match.reason)
+      return servedHostnames(hostnames, listener.hostname || anyHostname).map((hostname) => ({ port, hostname, need }))
+    })
+  }
+  return new Map(
+    gatewayRoutesOf(input.snapshot).map((route) => [
+      printRef(refOf(route)),
+      (route.spec?.parentRefs ?? []).flatMap((parentRef) => attachmentsOf(route, parentRef)),
+    ]),
+  )
 }
 
 /** Adds the `absent` Namespaces to the snapshot, and replaces each selector by the names that it may match. */
