@@ -108,3 +108,8 @@ it.each([
   const result = classifyChangedTemplates(side(texts[id]), side(texts[id].replace(from, to)))
   expect(result[matters ? 'mayAffectAccess' : 'harmless']).toEqual([id])
 })
+
+it('passes an unread file whose kind is not a string', () => {
+  const added = [{ id: 'a.yaml', text: 'kind: {toString: 1}\n', hasOutput: false }]
+  expect(classifyChangedTemplates([], added).harmless).toEqual(['a.yaml'])
+})

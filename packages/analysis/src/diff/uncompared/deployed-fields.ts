@@ -47,7 +47,7 @@ function fieldsOfKustomization(kustomization: unknown): readonly unknown[] {
 
 function fieldsOfWorkload(object: unknown): readonly unknown[] {
   const [kind] = valuesAt(object, 'kind')
-  if (!workloadKind.test(`kind: ${kind}`)) return []
+  if (typeof kind !== 'string' || !workloadKind.test(`kind: ${kind}`)) return []
   const pods =
     kind === 'Pod' ? [object] : valuesAt(object, `spec.${kind === 'CronJob' ? 'jobTemplate.spec.' : ''}template`)
   const namespace = valuesAt(object, 'metadata.namespace')
