@@ -123,10 +123,8 @@ export interface RoutedBackend {
 /** A condition that a passing hop relies on. `diff` compares it, but it changes no verdict. */
 export interface Premise {
   readonly subject: 'port' | 'certificate'
-  /** Such as `a process on TCP port 8080`. */
-  readonly need: string
-  /** True if nothing in the input shows that the condition is met. */
-  readonly isAssumed: boolean
+  /** The needs that nothing in the input shows to be met, such as `a process on TCP port 8080`. */
+  readonly assumed: readonly string[]
 }
 
 /** A hop with what only the engine uses. `buildDiagnosis` removes these fields. */

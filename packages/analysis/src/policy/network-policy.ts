@@ -199,11 +199,14 @@ export function matchNamespace(selector: LabelSelector, name: string, environmen
     requirements.map((requirement): PolicyMatch => {
       if (labels !== undefined || requirement.key === namespaceNameLabel)
         return matchesSelector([requirement], allLabels)
+      // One need for each value makes `In [a, b]` equal to two peers with one value each.
+      const { operator, values } = requirement
+      const alternatives = operator === 'in' ? values.map((value) => [value]) : [values.toSorted()]
       return {
         what: `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`,
         reason: withNeeds(
           missingObject({ kind: 'Namespace', name }, { name: 'complete' }),
-          `Namespace ${name} with ${printSelector([{ ...requirement, values: requirement.values.toSorted() }])}`,
+          ...alternatives.map((one) => `Namespace ${name} with ${printSelector([{ ...requirement, values: one }])}`),
         ),
         fix: 'add the Namespace',
       }

@@ -48,7 +48,7 @@ const ingress = (port) =>
     ],
   })
 function gateway({ secret = 'a', namespaces = { from: 'All' }, annotations = {} } = {}) {
-  const tls = { certificateRefs: [{ name: secret }] }
+  const tls = { certificateRefs: [secret].flat().map((name) => ({ name })) }
   const listeners = [{ name: 'https', port: 443, protocol: 'HTTPS', allowedRoutes: { namespaces }, tls }]
   return object('Gateway', 'edge/public', { gatewayClassName: 'eg', listeners }, { annotations })
 }
@@ -73,6 +73,7 @@ const issuer = { 'cert-manager.io/cluster-issuer': 'a' }
 const app = [declared(8080), service()]
 
 const byTeam = (team) => ({ namespaceSelector: { matchLabels: { team } } })
+const byTeams = (...values) => ({ namespaceSelector: { matchExpressions: [{ key: 'team', operator: 'In', values }] } })
 const clients = { podSelector: { matchLabels: { client: 'yes' } } }
 const byName = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'blog' } }, ...clients }
 const admitting = (...from) => object('NetworkPolicy', 'shop/a', { podSelector: {}, ingress: [{ from }] })
@@ -111,6 +112,13 @@ it.each([
     'a variable that leaves the target port',
     [service()],
     ...['8080', '8081'].map((value) => web({ env: [{ name: 'PORT', value }] })),
+  ],
+  ['a second absent Secret of a listener', [...app, route()], gateway(), gateway({ secret: ['a', 'b'] })],
+  [
+    'a merged peer that lacks a value',
+    [...app, admitted],
+    admitting(byTeam('a'), byTeam('b')),
+    admitting(byTeams('a')),
   ],
   ['another absent Secret of a listener', [...app, route()], gateway(), gateway({ secret: 'b' })],
   ...Object.entries(secretWriters).map(([kind, writer]) => [
@@ -196,6 +204,9 @@ it.each([
     ...sides.map((others) => listening('public', byTier(), ...others)),
   ]),
   ['a renamed route beside a redirect', [...app, redirect('m')], route(), route({ name: 'a' })],
+  ['one absent Secret fewer', [...app, route()], gateway({ secret: ['a', 'b'] }), gateway()],
+  ['a Certificate for one of two Secrets', [...app, route(), gateway({ secret: ['a', 'b'] })], [], certificate('a')],
+  ['merged peers', [...app, admitted], admitting(byTeam('a'), byTeam('b')), admitting(byTeams('b', 'a'))],
   ['reordered peers', [...app, admitted], admitting(byTeam('a'), block), admitting(block, byTeam('a'))],
   ['an unused label', [...app, admitting(byTeam('a')), egressTo(byTeam('b'))], unlabelled, client({ other: 'a' })],
 ])('passes %s', (_, unchanged, before, after) => {

@@ -41,7 +41,7 @@ export function answerFromHops(hops: readonly Hop[], oldHops?: readonly Hop[]): 
 }
 
 function uncertaintiesOf({ doubt, premise }: EngineHop): readonly string[] {
-  return [...(doubt ? [printNeeds(doubt)] : []), ...(premise?.isAssumed ? [premise.need] : [])]
+  return [...(doubt ? [printNeeds(doubt)] : []), ...(premise?.assumed ?? [])]
 }
 
 /** A hop that passes has a doubt only about its backend. */

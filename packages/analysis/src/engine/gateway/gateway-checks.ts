@@ -153,9 +153,7 @@ export function certificatePremise(
     (secret) =>
       !snapshot.secrets.get(secret.name, secret.namespace) && !isIssuedSecret(input.objects, secret, gateway.object),
   )
-  return {
-    premise: { subject: 'certificate', need: printSorted(assumed.map(printRef)), isAssumed: assumed.length > 0 },
-  }
+  return { premise: { subject: 'certificate', assumed: assumed.map(printRef) } }
 }
 
 /**

@@ -129,7 +129,7 @@ function checkDeclaredPort(
         [pod.ref],
         `${name} does not declare port ${port}; it is assumed to listen there`,
       )
-    const premise = { subject: 'port', need, isAssumed: !mentionsPort(pod, port) } as const
+    const premise = { subject: 'port', assumed: mentionsPort(pod, port) ? [] : [need] } as const
     return { ...passingHop('backend', `${name}, ${protocol} port ${port}`, [pod.ref]), premise }
   }
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
