@@ -6,6 +6,7 @@ import type { Input } from '@kubewire/analysis'
 import { isUnreadableInput } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import { listFilesAt } from '../read-file.ts'
+import { hasUrlOfSeveralDirectories } from './claimed-urls.ts'
 
 /** What a repository has. All paths are absolute. */
 export interface ParentSearch {
@@ -55,6 +56,7 @@ function isListable(search: ParentSearch, directory: string, paths: readonly str
       if (parents[0] !== undefined) subdirectories.add(parents[0])
     } else if (parents.length > 0 && !documentationOrScript.test(basename(file))) return false
   }
-  const problems = subdirectories.size >= 2 ? search.render(directory)?.problems : undefined
-  return problems?.every((problem) => !isUnreadableInput(problem) && problem.code !== 'CLI_DUPLICATE_OBJECT') ?? false
+  const input = subdirectories.size >= 2 ? search.render(directory) : undefined
+  if (input === undefined || hasUrlOfSeveralDirectories(input)) return false
+  return input.problems.every((problem) => !isUnreadableInput(problem) && problem.code !== 'CLI_DUPLICATE_OBJECT')
 }

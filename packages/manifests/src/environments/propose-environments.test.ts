@@ -46,3 +46,53 @@ it('does not open an excluded file', () => {
     k8s: { sources: [{ directory: 'k8s' }] },
   })
 })
+
+const ingress = (host, path, annotations = {}) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'Ingress',
+  metadata: { annotations },
+  spec: {
+    rules: [
+      {
+        host,
+        http: { paths: [{ path, pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }] },
+      },
+    ],
+  },
+})
+const route = (rule = {}) => ({
+  apiVersion: 'gateway.networking.k8s.io/v1',
+  kind: 'HTTPRoute',
+  spec: {
+    parentRefs: [{ name: 'a' }],
+    hostnames: ['a.org'],
+    rules: [{ backendRefs: [{ name: 'web', port: 80 }], ...rule }],
+  },
+})
+const root = ingress('a.org', '/')
+
+it.each([
+  ['Ingresses for one URL', root, root, false],
+  ['routes for one URL', route(), route({ matches: [{ path: { value: '/' } }] }), false],
+  ['an Ingress and a route for one URL', root, route(), false],
+  ['two hosts', root, ingress('b.org', '/'), true],
+  ['two paths', root, ingress('a.org', '/api'), true],
+  ['a canary', root, ingress('a.org', '/', { 'nginx.ingress.kubernetes.io/canary': 'true' }), true],
+  ['a header match', route(), route({ matches: [{ headers: [{ name: 'a', value: 'b' }] }] }), true],
+  [
+    'a redirect',
+    route(),
+    route({ backendRefs: [], filters: [{ type: 'RequestRedirect', requestRedirect: { scheme: 'https' } }] }),
+    true,
+  ],
+])('decides whether to list the parent of directories with %s', (_, eu, us, isListed) => {
+  const directory = mkdtempSync(join(tmpdir(), 'propose-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  for (const [namespace, object] of Object.entries({ eu, us })) {
+    mkdirSync(join(directory, 'k8s', namespace), { recursive: true })
+    const metadata = { ...object.metadata, name: 'web', namespace }
+    writeFileSync(join(directory, 'k8s', namespace, 'web.json'), JSON.stringify({ ...object, metadata }, null, 2))
+  }
+  const listed = Object.values(proposeEnvironments(directory)).flatMap(({ sources }) => sources)
+  expect(listed.map((source) => source.directory)).toEqual(isListed ? ['k8s'] : ['k8s/eu', 'k8s/us'])
+})
