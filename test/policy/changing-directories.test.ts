@@ -49,6 +49,7 @@ it('diff compares a listed directory as removed, and rejects one that neither si
   const { before, after, diff } = createSides()
   rmSync(join(after, 'k8s/api'), { recursive: true })
   expect(await diff()).toEqual({ code: 1, text: expect.stringContaining('the Service is gone') })
+  expect((await diff()).text).toContain('k8s/api does not exist; correct or remove that source')
   rmSync(join(before, 'k8s/api'), { recursive: true })
   writeFiles(after, { 'k8s/web/service.yaml': '' })
   expect(await diff()).toEqual({ code: 3, text: expect.stringContaining('k8s/api does not exist') })
@@ -60,4 +61,12 @@ it('diff fails if an unread workload is removed, unless its Service is too', asy
   expect((await diff()).code).toBe(1)
   rmSync(join(after, 'k8s/docs/service.yaml'))
   expect((await diff()).code).toBe(0)
+})
+
+it('diff suggests exclude for an unread workload, and passes it once it is excluded', async () => {
+  const { before, after, diff } = createSides()
+  writeFiles(after, filesOf('docs'))
+  expect(await diff()).toEqual({ code: 1, text: expect.stringContaining('under exclude of kubewire.yaml') })
+  for (const side of [before, after]) writeFiles(side, { 'kubewire.yaml': `${config}exclude: [k8s/docs]\n` })
+  expect(await diff()).toEqual({ code: 0, text: expect.not.stringContaining('under exclude') })
 })

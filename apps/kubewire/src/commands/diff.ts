@@ -74,7 +74,7 @@ export const command: CliCommand = defineCommand({
       if (format === 'markdown') output.writeStdout(`\n**To accept:** ${escapeMarkdown(hints.join('; '))}.\n`)
     }
     if (failOn !== undefined && failing.includes('notCompared'))
-      writeStderrLines(output, harmlessValuesHints(result.uncomparedValues ?? []))
+      writeStderrLines(output, [...harmlessValuesHints(result.uncomparedValues ?? []), ...excludeHints(sides)])
     return failing.length > 0 ? exitCode.findings : exitCode.ok
   },
 })
@@ -151,6 +151,14 @@ function acceptHints({ relativePath, oldEntries }: AcceptedFile, unmatchedEntryC
         ]
       : []),
     `if the change is intended, run kubewire init --accept TARGET_BRANCH, and commit ${relativePath}`,
+  ]
+}
+
+/** Returns a hint if a file that nothing renders needs a review. The edit of such a file has the empty path. */
+function excludeHints({ outsideChanges }: DiffSides): readonly string[] {
+  if (!outsideChanges?.edits?.some(({ path }) => path === '')) return []
+  return [
+    'a file that nothing renders needs a review if its networking objects, Pod labels or ports change, since it may be deployed; if it never is, first merge its path under exclude of kubewire.yaml',
   ]
 }
 

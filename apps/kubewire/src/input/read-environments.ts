@@ -64,7 +64,7 @@ export async function readEnvironments(
   values: SideFlagValues,
   output: Output,
 ): Promise<DiffSides> {
-  const sides = [indexSide(oldSide), indexSide(withoutRemovedSources(newSide, oldSide))] as const
+  const sides = [indexSide(oldSide), indexSide(withoutRemovedSources(newSide, oldSide, output))] as const
   const unstableFields = new UnstableFields()
   const {
     pairs: inputPairs,
@@ -115,17 +115,21 @@ export async function readEnvironments(
 }
 
 /** Drops the sources that the new side still lists but only the old side has, so that they are compared as removed. */
-function withoutRemovedSources(newSide: ConfiguredSide, oldSide: ConfiguredSide): ConfiguredSide {
+function withoutRemovedSources(newSide: ConfiguredSide, oldSide: ConfiguredSide, output: Output): ConfiguredSide {
   const { config } = newSide
+  const notes = new Set<string>()
   const environments = Object.entries(config.settings.environments).map(([name, environment]) => {
     const sources = environment.sources.filter((source) => {
       const [isOld, isNew] = [oldSide, newSide].map((side) =>
         existsSync(join(side.config.directory, pathOfSource(source))),
       )
+      if (isOld && !isNew)
+        notes.add(`${pathOfSource(source)} does not exist; correct or remove that source in kubewire.yaml`)
       return isNew || !isOld
     })
     return [name, { ...environment, sources }]
   })
+  writeStderrLines(output, [...notes])
   const settings = { ...config.settings, environments: Object.fromEntries(environments) }
   return { ...newSide, config: { ...config, settings } }
 }

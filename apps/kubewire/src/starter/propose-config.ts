@@ -178,14 +178,20 @@ export function tryRendering(
     return { environment, input, lines: [line, ...advice] }
   } catch (error) {
     if (error instanceof InputError)
-      return { environment, lines: [`needs an edit: ${error.message}`, ...adviceOnFailedKustomization(environment)] }
+      return {
+        environment,
+        lines: [`needs an edit: ${error.message}`, ...adviceOnFailedKustomization(environment, error)],
+      }
     throw error
   }
 }
 
-function adviceOnFailedKustomization({ name, sources }: Environment): readonly string[] {
+function adviceOnFailedKustomization({ name, sources }: Environment, error: InputError): readonly string[] {
   if (!sources.some(({ kustomization }) => kustomization !== undefined)) return []
+  const consequence = `until ${name} renders, it gets no tests, and diff can only ask for a review of its changes`
+  // Only kustomize's message tells the cause.
+  if (!/\bplugins?\b(?![/.-]\w)/.test(error.message)) return [consequence]
   return [
-    `until ${name} renders, it gets no tests, and diff can only ask for a review of its changes. If it needs a plugin such as KSOPS, move the plugin to an overlay and list the base, or list its manifests in kubewire.yaml, each as file: PATH`,
+    `${consequence}. If it needs a plugin such as KSOPS, move the plugin to an overlay and list the base, or list its manifests in kubewire.yaml, each as file: PATH`,
   ]
 }
