@@ -70,3 +70,17 @@ it('diff suggests exclude for an unread workload, and passes it once it is exclu
   for (const side of [before, after]) writeFiles(side, { 'kubewire.yaml': `${config}exclude: [k8s/docs]\n` })
   expect(await diff()).toEqual({ code: 0, text: expect.not.stringContaining('under exclude') })
 })
+
+it('init --accept refuses a copy of an Ingress below a listed parent, until it has its own environment', async () => {
+  const ingress = (host: string) =>
+    `apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web, namespace: shop}\nspec: {rules: [{host: ${host}, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]}}]}\n`
+  const { before, after } = createSides({
+    'kubewire.yaml': 'environments:\n  shop:\n    sources: [{directory: k8s}]\n',
+    'k8s/web/ingress.yaml': ingress('shop.example.org'),
+  })
+  const accept = () => kubewire('init', after, '--accept', before)
+  writeFiles(after, { 'k8s/staging/ingress.yaml': ingress('staging.example.org') })
+  expect(await accept()).toEqual({ code: 3, text: expect.stringContaining('Ingress shop/web in several directories') })
+  writeFiles(after, { 'kubewire.yaml': `${config}  staging:\n    sources: [{directory: k8s/staging}]\n` })
+  expect((await accept()).code).toBe(0)
+})

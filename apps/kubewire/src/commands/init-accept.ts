@@ -2,10 +2,13 @@
 // they do not fail CI. It also updates the test files that `init --ci` generated for `kubewire test`.
 
 import { join } from 'node:path'
-import { failingSections } from '@kubewire/analysis/internal'
+import type { Input } from '@kubewire/analysis'
+import { failingSections, printObjectRef } from '@kubewire/analysis/internal'
+import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { isDirectory, type RepositoryConfig } from '@kubewire/manifests/internal'
 import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
 import { defaultAcceptedFile, isConflicted, writeAcceptedFile } from '../input/accepted-file.ts'
+import type { InputPair } from '../input/diff-sides.ts'
 import { writePullRequestRevisions } from '../input/git.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
 import { reportProblems } from '../output/report-problems.ts'
@@ -55,6 +58,7 @@ export async function acceptChanges(
     .map(({ entry }) => entry)
     .filter(({ section }) => section !== 'changes' || recordsOtherChanges)
   const tests = await planTests(config, renderedEnvironments)
+  if (tests.files.some(({ oldText, updated }) => updated?.text !== oldText)) sides.inputPairs.forEach(refuseNewCopies)
   writeStderrLines(output, [
     ...tests.notes,
     ...entries.map(
@@ -80,4 +84,21 @@ export async function acceptChanges(
   if (unresolved.length > 0)
     throw new InputError(`resolve the conflict of handwritten lines in ${unresolved.join(', ')}, and run this again`)
   return exitCode.ok
+}
+
+/** Tests follow the last definition, so those of a copy for staging would replace those of production. */
+function refuseNewCopies({ before, after, environment }: InputPair): void {
+  const [first] = conflictingRoutesOf(after)
+  if (first === undefined || conflictingRoutesOf(before).length > 0) return
+  throw new InputError(
+    `environment ${environment?.name} now defines ${first} in several directories, and its tests would cover only the last; list those directories in separate environments of kubewire.yaml, and run this again`,
+  )
+}
+
+/** Returns the Ingresses and routes with differing definitions, if the input's directories repeat each other's objects. */
+function conflictingRoutesOf({ objects, directories }: Input): readonly string[] {
+  const routes = directories ? objects.filter(({ kind = '' }) => /^(?:Ingress|\w+Route)$/.test(kind)) : []
+  return [...groupBy(routes, printObjectRef)].flatMap(([ref, copies]) =>
+    copies.every((copy) => deepEqual(copy, copies[0])) ? [] : ref,
+  )
 }
