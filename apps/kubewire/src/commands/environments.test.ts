@@ -628,14 +628,17 @@ it.skipIf(!hasGit).each([
   expect(await run('init --dry-run')).toContain(`- directory: ${directory}\n`)
 })
 
-it.skipIf(!hasGit || !isInstalled('kubectl'))('init mentions KSOPS only if a kustomization needs a plugin', async () => {
-  commit({ 'app/kustomization.yaml': 'resources: [s.yaml, gone.yaml]', 'app/s.yaml': service })
-  const lacksFile = await run('init --dry-run')
-  expect(lacksFile).toContain('it gets no tests')
-  expect(lacksFile).not.toContain('KSOPS')
-  const plugin = {
-    'app/kustomization.yaml': 'resources: [s.yaml]\ngenerators: [g.yaml]',
-    'app/g.yaml': 'apiVersion: viaduct.ai/v1\nkind: ksops\nmetadata: {name: a}\n',
-  }
-  expect(await run('init --dry-run', plugin)).toContain('such as KSOPS')
-})
+it.skipIf(!hasGit || !isInstalled('kubectl'))(
+  'init mentions KSOPS only if a kustomization needs a plugin',
+  async () => {
+    commit({ 'app/kustomization.yaml': 'resources: [s.yaml, gone.yaml]', 'app/s.yaml': service })
+    const lacksFile = await run('init --dry-run')
+    expect(lacksFile).toContain('it gets no tests')
+    expect(lacksFile).not.toContain('KSOPS')
+    const plugin = {
+      'app/kustomization.yaml': 'resources: [s.yaml]\ngenerators: [g.yaml]',
+      'app/g.yaml': 'apiVersion: viaduct.ai/v1\nkind: ksops\nmetadata: {name: a}\n',
+    }
+    expect(await run('init --dry-run', plugin)).toContain('such as KSOPS')
+  },
+)
