@@ -34,3 +34,13 @@ it('gives Helm the text of a pipe as a file, and removes it afterwards', async (
   })
   expect(existsSync(copy)).toBe(false)
 })
+
+it('removes the copy of a pipe before a signal takes effect', async () => {
+  const kill = vi.spyOn(process, 'kill').mockReturnValue(true)
+  onTestFinished(() => kill.mockRestore())
+  await withPipesAsFiles(['pipe'], new Map([['pipe', 'password: a']]), async ([piped]) => {
+    process.listeners('SIGHUP').at(-1)('SIGHUP')
+    await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGHUP'))
+    expect(existsSync(piped)).toBe(false)
+  })
+})

@@ -1,11 +1,12 @@
 // Keeps the text of the pipes that the command line names, because a pipe can be read only once.
 
-import { statSync } from 'node:fs'
+import { rmSync, statSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readFileOrStdin } from '../../input/read-text.ts'
 import type { Output } from '../../output/output.ts'
+import { watchShutdownSignals } from '../../up/until-signal.ts'
 
 /** Reads those paths that are neither a regular file nor a directory. Returns their texts by path. */
 export async function readPipes(paths: readonly string[], output: Output): Promise<ReadonlyMap<string, string>> {
@@ -22,6 +23,13 @@ export async function withPipesAsFiles<T>(
 ): Promise<T> {
   if (!paths.some((path) => pipeTexts.has(path))) return use(paths)
   const directory = await mkdtemp(join(tmpdir(), 'kubewire-'))
+  // The text may be a decrypted secret, so a signal removes the files before it takes effect.
+  const shutdown = watchShutdownSignals()
+  void shutdown.signalled.then((signal) => {
+    rmSync(directory, { recursive: true, force: true })
+    shutdown.removeHandlers()
+    process.kill(process.pid, signal)
+  })
   try {
     const files = paths.map(async (path, at) => {
       const text = pipeTexts.get(path)
@@ -33,6 +41,7 @@ export async function withPipesAsFiles<T>(
     return await use(await Promise.all(files))
   } finally {
     await rm(directory, { recursive: true, force: true })
+    shutdown.removeHandlers()
   }
 }
 
