@@ -266,6 +266,22 @@ describe.runIf(hasRenderers)('with a chart repository', () => {
       ['its own $id', () => lint(web({ port: 80 }, byId())), /^0/],
       ['its own $id, with a wrong value', () => lint(web({ port: 'http' }, byId())), /^3.*port/s],
       ['its own $id in draft 7', () => lint(web({ port: 'http' }, byId(draft7))), /^3.*port/s],
+      [
+        'a constant that looks like one',
+        () => lint(web({ api: { $ref: 'a.yaml' } }, { properties: { api: { const: { $ref: 'a.yaml' } } } })),
+        /^0/,
+      ],
+      ['a property named default', () => lint(web({}, { properties: { default: { $ref: `${url}/a.json` } } })), /^0/],
+      [
+        'its own anchor, with a wrong value',
+        () => {
+          const $defs = { port: { $anchor: 'port', type: 'integer' } }
+          return lint(
+            web({ port: 'http' }, { $id: `${url}/s.json`, properties: { port: { $ref: 's.json#port' } }, $defs }),
+          )
+        },
+        /^3.*port/s,
+      ],
       ['a pointer beside it', () => lint(web({ port: 80 }, byPointer())), /^0/],
       ['a pointer beside it, with a wrong value', () => lint(web({ port: 'http' }, byPointer())), /^3.*integer/s],
       [

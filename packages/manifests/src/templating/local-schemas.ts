@@ -16,6 +16,9 @@ const schemaFile = inAnySubchart('values\\.schema\\.json')
 const standardDraft = /^https?:\/\/json-schema\.org\/(?:draft-0[467]\/|draft\/(?:2019-09|2020-12)\/)?schema#?$/
 /** Below these keywords, a subschema that accepts more can make the whole schema accept less. */
 const nonMonotonicKeyword = /"(?:oneOf|not|if|maxContains|unevaluated\w+)":/
+/** Keywords that hold values, in which `$ref` means nothing. */
+const dataKeyword = /^(?:const|enum|default|examples)$/
+const schemasByNameKeyword = /^(?:properties|patternProperties|dependencies|dependentSchemas|\$defs|definitions)$/
 /** The name of an added definition that accepts every value. */
 const anyValue = 'kubewire-any'
 
@@ -72,13 +75,19 @@ function withoutRemoteRefs(text: string): string {
       isWeakened ||= pointer === undefined
       isEdited = true
     }
-    for (const inner of Object.values(fields)) visit(inner, startsAtRoot)
+    visit(subschemasOf(fields), startsAtRoot)
   }
   visit(root, true)
   if (!isWeakened) return isEdited ? JSON.stringify(root) : text
   for (const resource of resources) resource['definitions'] = { ...fieldsOf(resource['definitions']), [anyValue]: {} }
   const weakened = JSON.stringify(root)
   return nonMonotonicKeyword.test(weakened) ? '{}' : weakened
+}
+
+function subschemasOf(node: UnvalidatedFields): readonly unknown[] {
+  return Object.entries(node)
+    .filter(([keyword]) => !dataKeyword.test(keyword))
+    .map(([keyword, inner]) => (schemasByNameKeyword.test(keyword) ? Object.values(fieldsOf(inner)) : inner))
 }
 
 const isRemote = (ref: unknown): ref is string => typeof ref === 'string' && !ref.startsWith('#')
@@ -99,8 +108,9 @@ function findOwnDefinition(root: UnvalidatedFields, idKey: string, ref: string):
   const documentOf = (url: string): string | undefined => URL.parse(url, base)?.href.split('#')[0]
   const [, fragment = ''] = ref.split('#')
   const target = documentOf(ref)
-  if (target === undefined || !/^(?:\/|$)/.test(fragment)) return undefined
+  if (target === undefined) return undefined
   if (target === documentOf('')) return `#${fragment}`
+  if (!/^(?:\/|$)/.test(fragment)) return undefined
   for (const keyword of ['$defs', 'definitions'])
     for (const [name, definition] of Object.entries(fieldsOf(root[keyword]))) {
       const id = fieldsOf(definition)[idKey]
