@@ -61,6 +61,16 @@ const byTier = (fields = {}, tier = 'a') => ({
 })
 const listening = (name, ...listeners) => object('Gateway', `edge/${name}`, { gatewayClassName: 'eg', listeners })
 const routeTo = (gatewayName, name = 'web') => route({ name, parents: [parent({ name: gatewayName })] })
+const hosting = (one, ...names) => ({
+  ...one,
+  spec: { ...one.spec, hostnames: names.map((name) => `${name}.example.org`) },
+})
+const inTwoNamespaces = (name) =>
+  ['shop', 'blog'].map((namespace) => ({
+    ...redirect(name),
+    metadata: { namespace, name },
+    spec: { ...redirect(name).spec, parentRefs: [parent()] },
+  }))
 const twoGateways = [listening('public', open), listening('inner', byTier())]
 const unusedListener = byTier({ name: 'other', hostname: 'other.example.com' }, 'b')
 const certificate = (secretName) => object('Certificate', 'edge/a', { secretName })
@@ -136,6 +146,12 @@ it.each([
     routeTo('public'),
     route({ parents: [parent({ sectionName: 'inner' })] }),
   ],
+  [
+    'a host that moves to a route behind a selector',
+    [...app, ...twoGateways],
+    [hosting(routeTo('public'), 'a', 'b'), hosting(routeTo('inner', 'site'), 'c')],
+    [hosting(routeTo('public'), 'a'), hosting(routeTo('inner', 'site'), 'b', 'c')],
+  ],
   ['a new selector of a listener', [...app, route()], gateway(), selecting('a')],
   ...[
     ['an undecided egress', [admitting(byName, byTeam('monitoring')), egressTo(byTeam('shop'))]],
@@ -204,6 +220,13 @@ it.each([
     ...sides.map((others) => listening('public', byTier(), ...others)),
   ]),
   ['a renamed route beside a redirect', [...app, redirect('m')], route(), route({ name: 'a' })],
+  ['renamed routes of two Namespaces on one host', [selecting('a')], inTwoNamespaces('a'), inTwoNamespaces('b')],
+  [
+    'a host that moves between routes behind one selector',
+    [...app, ...twoGateways],
+    [hosting(routeTo('inner'), 'a', 'b'), hosting(routeTo('inner', 'site'), 'c')],
+    [hosting(routeTo('inner'), 'a'), hosting(routeTo('inner', 'site'), 'b', 'c')],
+  ],
   ['one absent Secret fewer', [...app, route()], gateway({ secret: ['a', 'b'] }), gateway()],
   ['a Certificate for one of two Secrets', [...app, route(), gateway({ secret: ['a', 'b'] })], [], certificate('a')],
   ['merged peers', [...app, admitted], admitting(byTeam('a'), byTeam('b')), admitting(byTeams('b', 'a'))],

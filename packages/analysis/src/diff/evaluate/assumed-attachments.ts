@@ -66,31 +66,40 @@ function admits(input: Input, listener: Listener, namespace: string): PolicyMatc
 
 /** A port and hostname that a route is served on, if its Namespace meets the `need`. That is empty if it surely does. */
 interface Attachment {
+  readonly namespace: string
   readonly port: number
   readonly hostname: string
   readonly need: string
 }
 
-/** Compares each route with its old version or, if it may have been renamed, with the removed routes. */
+/** Compares each route with its old version and, for a host that it gains, with the routes that gave that host up. */
 function findRoutesWithOtherNeeds([before, after]: Inputs, absent: readonly string[]): readonly string[] {
   const [oldRoutes, newRoutes] = [attachmentsByRoute(before, absent), attachmentsByRoute(after, absent)]
-  const removed = [...oldRoutes].flatMap(([key, attachments]) => (newRoutes.has(key) ? [] : attachments))
-  return [...newRoutes].flatMap(([key, attachments]) =>
-    haveOtherNeeds(oldRoutes.get(key) ?? removed, attachments) ? key : [],
+  const givenUp = [...oldRoutes].flatMap(([key, attachments]) =>
+    attachments.filter((one) => needsAt(newRoutes.get(key) ?? [], one).length === 0),
   )
+  return [...newRoutes].flatMap(([key, attachments]) => {
+    const inNamespace = givenUp.filter(({ namespace }) => namespace === attachments[0]?.namespace)
+    return haveOtherNeeds([oldRoutes.get(key) ?? [], inNamespace, givenUp], attachments) ? key : []
+  })
 }
 
-/** A port or host that only one side serves does not count, because the comparison of requests reports it. */
-function haveOtherNeeds(before: readonly Attachment[], after: readonly Attachment[]): boolean {
-  return [...before, ...after].some(({ port, hostname }) => {
-    const needsIn = (side: readonly Attachment[]): readonly string[] => {
-      const serving = side.filter((one) => one.port === port && coversHostname(one.hostname, hostname))
-      return [...new Set(serving.map(({ need }) => need))].sort()
-    }
-    const newNeeds = needsIn(after)
-    const oldNeeds = newNeeds.length > 0 ? needsIn(before) : []
-    return oldNeeds.length > 0 && !deepEqual(oldNeeds, newNeeds)
+/**
+ * Compares each port and host with the first of the `predecessors` that serves it. One that only one side serves does
+ * not count, because the comparison of requests reports it.
+ */
+function haveOtherNeeds(predecessors: readonly (readonly Attachment[])[], after: readonly Attachment[]): boolean {
+  return [...predecessors.flat(), ...after].some((place) => {
+    const newNeeds = needsAt(after, place)
+    if (newNeeds.length === 0) return false
+    const oldNeeds = predecessors.map((before) => needsAt(before, place)).find(({ length }) => length > 0)
+    return oldNeeds !== undefined && !deepEqual(oldNeeds, newNeeds)
   })
+}
+
+function needsAt(attachments: readonly Attachment[], { port, hostname }: Attachment): readonly string[] {
+  const serving = attachments.filter((one) => one.port === port && coversHostname(one.hostname, hostname))
+  return [...new Set(serving.map(({ need }) => need))].sort()
 }
 
 function attachmentsByRoute(input: Input, absent: readonly string[]): ReadonlyMap<string, readonly Attachment[]> {
@@ -108,7 +117,12 @@ function attachmentsByRoute(input: Input, absent: readonly string[]): ReadonlyMa
       const match = from === 'All' || isOwn || admits(input, listener, namespace)
       if (match === false || (match !== true && !absent.includes(namespace))) return []
       const need = match === true ? '' : printNeeds(match.reason)
-      return servedHostnames(hostnames, listener.hostname || anyHostname).map((hostname) => ({ port, hostname, need }))
+      return servedHostnames(hostnames, listener.hostname || anyHostname).map((hostname) => ({
+        namespace,
+        port,
+        hostname,
+        need,
+      }))
     })
   }
   return new Map(
