@@ -83,4 +83,11 @@ it('init --accept refuses a copy of an Ingress below a listed parent, until it h
   expect(await accept()).toEqual({ code: 3, text: expect.stringContaining('Ingress shop/web in several directories') })
   writeFiles(after, { 'kubewire.yaml': `${config}  staging:\n    sources: [{directory: k8s/staging}]\n` })
   expect((await accept()).code).toBe(0)
+  for (const listed of [
+    'prod: {sources: [{directory: k8s}]}',
+    'shop: {sources: [{directory: k8s/web}, {directory: k8s/staging}]}',
+  ]) {
+    writeFiles(after, { 'kubewire.yaml': `environments: {${listed}}\n` })
+    expect((await accept()).code, listed).toBe(0)
+  }
 })

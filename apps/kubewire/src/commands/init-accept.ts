@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import { failingSections, printObjectRef } from '@kubewire/analysis/internal'
-import { deepEqual, groupBy } from '@kubewire/kube-model'
+import { deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import { isDirectory, type RepositoryConfig } from '@kubewire/manifests/internal'
 import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
 import { defaultAcceptedFile, isConflicted, writeAcceptedFile } from '../input/accepted-file.ts'
@@ -58,7 +58,8 @@ export async function acceptChanges(
     .map(({ entry }) => entry)
     .filter(({ section }) => section !== 'changes' || recordsOtherChanges)
   const tests = await planTests(config, renderedEnvironments)
-  if (tests.files.some(({ oldText, updated }) => updated?.text !== oldText)) sides.inputPairs.forEach(refuseNewCopies)
+  if (tests.files.some(({ oldText, updated }) => updated?.text !== oldText))
+    for (const pair of sides.inputPairs) refuseNewCopies(pair, config)
   writeStderrLines(output, [
     ...tests.notes,
     ...entries.map(
@@ -87,18 +88,26 @@ export async function acceptChanges(
 }
 
 /** Tests follow the last definition, so those of a copy for staging would replace those of production. */
-function refuseNewCopies({ before, after, environment }: InputPair): void {
+function refuseNewCopies({ before, after, environment }: InputPair, newConfig: RepositoryConfig): void {
+  if (environment === undefined || before.objects.length === 0) return
+  const [oldSources, newSources] = [environment.config, newConfig].map(
+    ({ settings }) => settings.environments[environment.name]?.sources,
+  )
+  // A newly listed directory may override another on purpose.
+  if (!deepEqual(oldSources, newSources)) return
   const [first] = conflictingRoutesOf(after)
   if (first === undefined || conflictingRoutesOf(before).length > 0) return
   throw new InputError(
-    `environment ${environment?.name} now defines ${first} in several directories, and its tests would cover only the last; list those directories in separate environments of kubewire.yaml, and run this again`,
+    `environment ${environment.name} now defines ${first} in several directories, and its tests would cover only the last; list those directories in separate environments of kubewire.yaml, and run this again`,
   )
 }
+
+const routingOf = ({ metadata, ...fields }: KubeObject = {}): unknown => [metadata?.annotations, fields]
 
 /** Returns the Ingresses and routes with differing definitions, if the input's directories repeat each other's objects. */
 function conflictingRoutesOf({ objects, directories }: Input): readonly string[] {
   const routes = directories ? objects.filter(({ kind = '' }) => /^(?:Ingress|\w+Route)$/.test(kind)) : []
   return [...groupBy(routes, printObjectRef)].flatMap(([ref, copies]) =>
-    copies.every((copy) => deepEqual(copy, copies[0])) ? [] : ref,
+    copies.every((copy) => deepEqual(routingOf(copy), routingOf(copies[0]))) ? [] : ref,
   )
 }
