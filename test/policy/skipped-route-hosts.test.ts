@@ -32,3 +32,15 @@ it('gives the same report with and without skipping', () =>
       expect(diff(before, toInput(after)), title).toEqual(diff(before, toInput([...after, unused])))
     }
   }, 2))
+
+it('gives the report of fresh objects after an object is edited in place', () =>
+  forSeeds(async (random) => {
+    const before = seededCluster(random)
+    const after = structuredClone(before)
+    const edits = referenceMutations(before, random).filter(({ object }) => object !== undefined)
+    const { index } = random.pick(edits)
+    for (const { title, object } of edits.filter((one) => one.index === index).slice(0, 3)) {
+      Object.assign(after[index], structuredClone(object))
+      expect(diff(before, after), title).toEqual(diff(structuredClone(before), structuredClone(after)))
+    }
+  }, 1))

@@ -3,6 +3,7 @@
 
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
+import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { annotations, type SimulatedRequest, settings } from '@kubewire/nginx-gen'
 import { type Client, isPrivateAddress, rangesContain, samplePrivateAddresses } from '../../engine/clients/client.ts'
 import { leafDigests } from '../../input/digest.ts'
@@ -115,14 +116,15 @@ function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef
     .flatMap((name) => {
       const [oldObject, newObject] = inputs.map((input) => objectsByName(input).get(name))
       if (oldObject === undefined || newObject === undefined) return `${name} (${oldObject ? 'removed' : 'added'})`
-      // `leafDigests` maps the path of each field to a digest of its value.
-      const paths = differingPaths(
-        leafDigests(accessRelatedFields(oldObject)),
-        leafDigests(accessRelatedFields(newObject)),
-      )
+      const paths = differingPaths(fieldDigestsOf(inputs[0])(oldObject), fieldDigestsOf(inputs[1])(newObject))
       return paths.map((path) => `${name} ${path}`)
     })
 }
+
+/** Maps the path of each field to a digest of its value, once for each input and object. */
+const fieldDigestsOf = memoizeByIdentity((_: Input) =>
+  memoizeByIdentity((object: KubeObject) => leafDigests(accessRelatedFields(object))),
+)
 
 /** The ingress-nginx annotations and ConfigMap keys that cannot affect access. */
 const harmlessNames = new Set([
