@@ -213,7 +213,7 @@ it('an assertion that was not evaluated fails unless skips are allowed', async (
 
 it('the page gets the findings of lint', async () => {
   const values = { filename: ['examples/shared-host'], context: '', kubeconfig: '', namespace: '', selector: '' }
-  const { findings } = await readClusterDocument(values, {}, { writeStderr: () => {} })
+  const { findings } = (await readClusterDocument(values, {}, { writeStderr: () => {} })).document
   expect(findings).not.toEqual([])
   expect(findings).toEqual(JSON.parse((await run('lint -f examples/shared-host -o json')).data))
 })
