@@ -395,6 +395,26 @@ it('pushes the TLS certificate before it is healthy, and applies a changed basic
   await eventually(passwords).toContain('bob:')
 })
 
+it('does not report Secrets as applied while a newly referenced one is being read', async () => {
+  const { api, start, worker } = await createWorld()
+  const data = { 'tls.crt': btoa(cert), 'tls.key': btoa(key) }
+  api.put({ apiVersion: 'v1', kind: 'Secret', metadata: { namespace: 'shop', name: 'tls' }, data })
+  const { syncProgress } = await start()
+  const hasApplied = async (plural) => (await syncProgress()).versions[plural] === String(api.source(plural).version)
+  await eventually(() => hasApplied('secrets')).toBe(true)
+  const { objects } = api.source('secrets')
+  const stored = objects.get('shop/tls')
+  let answer = (_secret) => {}
+  vi.spyOn(objects, 'get').mockReturnValueOnce(new Promise((resolve) => (answer = resolve)))
+  const tls = [{ hosts: ['ingress.local'], secretName: 'tls' }]
+  api.put(ingress('shop/safe', { ...front('shop/safe', 'ingress.local').spec, tls }))
+  await eventually(() => hasApplied('ingresses')).toBe(true)
+  expect(await hasApplied('secrets')).toBe(false)
+  answer(stored)
+  await eventually(() => hasApplied('secrets')).toBe(true)
+  expect(worker.pushed).toContain(cert.split('\n')[1])
+})
+
 it('restarts a crashed TCP/UDP nginx, and reports a stream that nginx rejects', async () => {
   const { api, start, at, read, lines, warnings } = await createWorld()
   writeFileSync(at('ngx_stream_js_module.so'), '')

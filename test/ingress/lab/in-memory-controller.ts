@@ -58,7 +58,7 @@ export async function startController(objects, { extension, testConfig, options:
     waitForDependencies: async () => false,
     refusedPatterns: async () => new Map(),
     hasOldWorkers: () => false,
-    beforeUpdate: succeed,
+    afterUpdate: succeed,
     writeFiles: succeed,
     pushAll: succeed,
     pushChange: succeed,

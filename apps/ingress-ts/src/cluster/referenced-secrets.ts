@@ -43,7 +43,7 @@ export interface ReferencedSecrets {
   dropUnreferenced(isReferenced: (secret: ObjectKey) => boolean): void
   /**
    * Returns the resource version of the metadata watch, for reporting progress. While a read is in flight, the cache
-   * may be behind the watch, so the previously returned version is repeated.
+   * may be behind the watch, so the previously returned version is repeated. After a first lookup, that is ''.
    */
   resourceVersion(): string
   /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
@@ -215,6 +215,8 @@ class SecretReader {
     }
     this.entries.set(objectKey(namespace, name), entry)
     this.unreadKeys.add(objectKey(namespace, name))
+    // The Secret may be older than the version that was reported.
+    this.#lastIdleVersion = ''
     if (this.#watchesByName) this.#watchByName(entry)
     this.#firstReads.push(this.#read(entry))
     return entry

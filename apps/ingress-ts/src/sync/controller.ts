@@ -67,7 +67,7 @@ export function createSyncController(parts: SyncControllerParts): SyncController
       clearTimeout(wakeTimer)
       wakeTimer = setTimeout(() => synchronizer.dispatch({ kind: 'elapsed' }), Math.ceil(atMs - systemClock.nowMs()))
     },
-    beforeUpdate: () => {
+    afterUpdate: () => {
       renderedVersions = clusterState.resourceVersions()
     },
     // Called after the configuration is generated, to wait for the Secrets and DNS addresses that it needs. Resolving

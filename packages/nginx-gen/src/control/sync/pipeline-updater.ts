@@ -35,18 +35,18 @@ export class PipelineUpdater {
   }
 
   /**
-   * Updates the pipeline, and calls `beforeUpdate` before each round. Resolves to true if there are new regexes. The
+   * Updates the pipeline, and calls `afterUpdate` in each round. Resolves to true if there are new regexes. The
    * caller must then have nginx compile them, and commit the table `regexUses` itself.
    */
-  async update(beforeUpdate?: () => void): Promise<boolean> {
+  async update(afterUpdate?: () => void): Promise<boolean> {
     // These tables hold the host names of ExternalName Services, and the regexes in use. Each table tracks which keys
     // have changed since its last `commit`.
     const { externalNames, regexUses } = this.#pipeline.outputs
     // Yield first, so that changes which are dispatched together become one update.
     await undefined
     for (let round = 0; round <= maxRepeatedUpdates; round++) {
-      beforeUpdate?.()
       this.#updateOnce()
+      afterUpdate?.()
       const names =
         externalNames.uncommittedChanges().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
       externalNames.commit()

@@ -85,10 +85,10 @@ export interface SyncEffects extends PatternCompiler {
   /** Sets the timer that wakes the synchronizer at `atMs`. It replaces any earlier request. */
   wakeAt(atMs: number): void
   /**
-   * Called just before the synchronizer reads the cluster state. The daemon records its resource versions here, to
+   * Called just after the synchronizer has read the cluster state. The daemon records its resource versions here, to
    * know which ones the next `accepted` report covers.
    */
-  beforeUpdate(): void
+  afterUpdate(): void
   /**
    * Waits briefly for newly referenced Secrets, after cluster objects have been translated into configuration.
    * Resolves to true if the translation should be repeated with what has arrived.

@@ -345,7 +345,7 @@ it.each([
 ])('if Secrets arrive %d times during a sync, the sync reads the cluster %i times', async (arrivals, readings) => {
   const world = new SyncSimulation(teaServiceObjects)
   let count = 0
-  world.port.beforeUpdate = () => count++
+  world.port.afterUpdate = () => count++
   world.port.waitForDependencies = async () => count <= arrivals
   await world.runUntilIdle()
   expect(count).toBe(readings)

@@ -179,7 +179,7 @@ export class Synchronizer {
   async #render(): Promise<NginxSyncEvent> {
     const pipeline = this.#pipeline
     this.#nextConfig = undefined
-    const hasUncheckedRegexes = await this.#updater.update(() => this.#effects.beforeUpdate())
+    const hasUncheckedRegexes = await this.#updater.update(() => this.#effects.afterUpdate())
     this.#commitCheckpoint = captureCheckpoint(pipeline)
     const wanted = {
       baseConfigId: pipeline.baseConfig.id,
