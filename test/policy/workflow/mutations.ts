@@ -62,7 +62,7 @@ const nameOf = (object: Fields): string => `${object['kind']} ${namespaceOf(obje
  * Each reference is misspelt, removed, and set to a value that such a field has elsewhere.
  *
  * @param isAbsent - true for an object of the cluster that is not in the files. It is not edited, and neither is a
- * label or grant that only such objects use.
+ * label or grant that only such objects use. A Namespace with such a label is not deleted, which would remove the label.
  */
 export function referenceMutations(
   objects: readonly Fields[],
@@ -95,12 +95,12 @@ export function referenceMutations(
       object: withValue(object, pathsToEdit(object, path), newValue),
     }))
   })
-  const deletions = objects.map((object, index) => ({
-    title: `${nameOf(object)} is deleted`,
-    category: 'deletion',
-    index,
-    object: undefined,
-  }))
+  const labelledForAbsent = new Set(references.filter(isSelectedOnlyByAbsent).map(({ object }) => object))
+  const deletions = objects.flatMap((object, index) =>
+    object['kind'] === 'Namespace' && labelledForAbsent.has(object)
+      ? []
+      : { title: `${nameOf(object)} is deleted`, category: 'deletion', index, object: undefined },
+  )
   const isGrantForAbsent = (object: Fields): boolean =>
     valuesAt(object, 'spec.from.kind').some((kind) => isAbsent({ kind }))
   const isEditable = objects.map((object) => !isAbsent(object) && !isGrantForAbsent(object))
