@@ -89,6 +89,8 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
     void handleRequest(options, request, response)
   const tlsServer = options.tls ? createTlsServer({ ...limits, ...options.tls }, onRequest) : undefined
   const server: Server = tlsServer ?? createServer(limits, onRequest)
+  // Otherwise Node breaks off a streamed response once the client has closed its side, as `nc -N` does.
+  Object.assign(server, { httpAllowHalfOpen: true })
   server.maxConnections = options.maxConnections ?? 256
   server.on('clientError', (_error, socket) => socket.destroy())
   tlsServer?.on('tlsClientError', (_error, socket) => socket.destroy())

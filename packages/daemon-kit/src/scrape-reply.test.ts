@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { request } from 'node:http'
+import { connect } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { setImmediate } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
@@ -95,6 +96,19 @@ it.each([{}, { 'accept-encoding': 'gzip' }])('stops an abandoned scrape with the
   await vi.waitFor(() => expect(scrapes[0].hasEnded).toBe(true), 10_000)
   expect(log.error).not.toHaveBeenCalled()
 })
+
+it.each(['identity', 'gzip'])(
+  'sends all of a response in %s to a client that has closed its side',
+  async (encoding) => {
+    const { server } = await serve(200)
+    const socket = connect(server.port, '127.0.0.1').end(
+      `GET /metrics HTTP/1.0\r\nAccept-Encoding: ${encoding}\r\n\r\n`,
+    )
+    const received = await buffer(socket)
+    const body = received.subarray(received.indexOf('\r\n\r\n') + 4)
+    expect(String(encoding === 'gzip' ? gunzipSync(body) : body).endsWith(line.repeat(200))).toBe(true)
+  },
+)
 
 it('breaks off the response and logs the error if printing fails', async () => {
   const { send, log } = await serve(2000, (at) => {
