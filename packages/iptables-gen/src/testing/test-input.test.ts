@@ -21,3 +21,10 @@ it('follows objects and a node that a test changes in place', () => {
     }),
   )
 })
+
+it('accepts an object with a BigInt', () => {
+  const objects = [
+    { apiVersion: 'example.org/v1', kind: 'Quota', metadata: { name: 'tea' }, spec: { bytes: 2n ** 60n } },
+  ]
+  expect(testInputOf({ objects }).objects).toHaveLength(1)
+})

@@ -18,6 +18,8 @@ export function testInputOf(setup: PacketSetup): TestInput {
   const objects = withNodeForDaemonSets(normalizeMatcherInput(setup?.objects), setup.node)
   const { snapshot, problems } = manifestSnapshot(objects)
   const input = { objects, snapshot, problems }
-  cache.set(setup.objects, { source: JSON.parse(JSON.stringify(source)), input })
+  // A value that JSON lacks makes the copy differ, so such objects are read each time.
+  const json = JSON.stringify(source, (_key, value: unknown) => (typeof value === 'bigint' ? null : value))
+  cache.set(setup.objects, { source: JSON.parse(json), input })
   return input
 }
