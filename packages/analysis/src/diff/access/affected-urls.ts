@@ -97,6 +97,7 @@ function selectedLabelsOf(object: KubeObject = {}): { readonly [key: string]: st
 /** Of the labels, only those of Kubernetes itself have an effect without a selector. */
 function isHarmless({ name, path }: EditedField): boolean {
   if (/(?:^|\.)metadata\.labels\b/.test(path)) return !/(?<!app\.)kubernetes\.io\/|k8s\.io\//.test(path)
+  if (name.startsWith('Namespace ') && /^metadata\.annotations\b/.test(path)) return true
   const key = name.startsWith('ConfigMap ') ? path.replace(/^data\./, '') : ''
   return (accessImpactBySetting.get(key) ?? accessImpactByAnnotation.get(key)) === 'harmless'
 }

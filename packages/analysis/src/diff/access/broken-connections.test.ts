@@ -118,6 +118,17 @@ describe('with too many URLs', () => {
     expect(entries.map(({ change }) => change.subject)).toEqual(['host x.test', 'host y.test'])
   })
 
+  it.each([
+    [{ annotations: { owner: 'shop' } }, []],
+    [{ labels: { 'pod-security.kubernetes.io/enforce': 'x' } }, [expect.stringContaining('2 more')]],
+  ])('treats a Namespace that gains %j as omitting %j', (metadata, notCompared) => {
+    const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: app('a')[0].metadata.namespace } }
+    const [before, after] = [namespace, withMetadata(namespace, metadata)].map((one) =>
+      toInput([...sites().objects, one]),
+    )
+    expect(within(after, before).notCompared).toEqual(notCompared)
+  })
+
   it('follows one of the URLs with the same backend', () => {
     const side = (port) => toInput([...app('a'), ingress('a', [`/x Prefix a ${port}`, `/y Prefix a ${port}`])])
     expect(within(side(81), side(80))).toMatchObject({ entries: [{ section: 'cut' }], notCompared: [] })
