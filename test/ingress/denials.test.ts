@@ -23,11 +23,17 @@ async function afterUpdates([first, ...updates], { settings = snippetsAllowed, o
   const { pipeline, reports } = controller
   const statusOf = (path, name = host, scheme = 'http') =>
     simulateIngressesOnly(pipeline.model(), { host: name, path, scheme }).decision.status ?? 200
-  const answerOf = (path, name) => {
+  const answerOf = (path, name = host) => {
     const { status, receivingBackends } = simulateIngressesOnly(pipeline.model(), { host: name, path }).decision
     return status ?? receivingBackends[0].backend.service.namespace
   }
-  return { ...pipeline.outputs.ingressesToTranslate.get('shop/admin'), answerOf, statusOf, reports }
+  return {
+    ...pipeline.outputs.ingressesToTranslate.get('shop/admin'),
+    answerOf,
+    statusOf,
+    reports,
+    model: pipeline.model(),
+  }
 }
 
 describe('a snippet that rejects its own update', () => {
@@ -142,6 +148,35 @@ describe('the denial of an update', () => {
     const versions = [admin({ 'server-snippet': proxying }), admin({ 'server-snippet': text, ...allowlist, ...typo })]
     const { statusOf } = await afterUpdates(versions)
     expect([statusOf('/admin'), statusOf('/admin/files'), statusOf('/')]).toEqual([503, status, 200])
+  })
+
+  it.each([
+    ['rewrite ^/admin /v1 last;', 503, 404],
+    ['rewrite ^/old /v1 permanent;', 503, 'news'],
+  ])('that removes the snippet %j gives its path %j, and its alias %j', async (text, own, ofAlias) => {
+    const alias = { 'server-alias': 'old.test' }
+    const versions = [admin({ ...alias, 'server-snippet': text }), admin({ ...alias, ...allowlist, ...typo })]
+    const { answerOf } = await afterUpdates(versions)
+    expect([answerOf('/admin'), answerOf('/'), answerOf('/', 'old.test')]).toEqual([own, 'news', ofAlias])
+  })
+
+  it('leaves a path that it drops, but no other, to a younger Ingress with the same path', async () => {
+    const paths = ['/admin', '/docs']
+    const others = [ingress('shop', 'about', {}, { host, paths })]
+    const { answerOf } = await afterUpdates([admin({}, { paths }), admin({ ...allowlist, ...typo })], { others })
+    expect(paths.map((path) => answerOf(path))).toEqual([503, 'shop'])
+  })
+
+  it.each([
+    ['tls', 'deleted'],
+    ['deleted', 'tls'],
+  ])('from the TLS Secret %s to %s serves the one that exists', async (before, after) => {
+    const withTls = (object, secretName) => ({
+      ...object,
+      spec: { ...object.spec, tls: [{ hosts: [host], secretName }] },
+    })
+    const { model } = await afterUpdates([withTls(admin({}), before), withTls(admin({ ...allowlist, ...typo }), after)])
+    expect(model.tls.certificates.find(({ id }) => id === model.tls.hosts[host])?.secret.name).toBe('tls')
   })
 
   it.each([

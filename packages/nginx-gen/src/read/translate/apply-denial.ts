@@ -13,7 +13,7 @@ import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { HostProtection } from '../protections/declared.ts'
-import type { DenialMarker } from './denial.ts'
+import { type DenialMarker, pathKeyOf } from './denial.ts'
 import type { ParsedIngress } from './drafts.ts'
 
 const denialReason = 'the Ingress is rejected'
@@ -53,7 +53,13 @@ export function applyDenial(
   const byHost = new Map(parsed.hosts.map((host) => [host, { ...denied, ...settingsOf(host) }]))
   const paths = parsed.paths.map(({ host, location }) => ({
     host,
-    location: { ...location, backend: defaultBackendName, denialReason, features: byHost.get(host)?.features ?? plain },
+    location: {
+      ...location,
+      backend: defaultBackendName,
+      denialReason,
+      features: byHost.get(host)?.features ?? plain,
+      ...(versions?.droppedPaths.has(pathKeyOf(host, location)) && { isDropped: true }),
+    },
   }))
   return { ...denied, features: closeHost(parsed.features, hostProtection, []), paths, byHost }
 }

@@ -39,7 +39,14 @@ export interface DenialMarker {
     readonly currentHosts: ReadonlySet<string>
     readonly currentAliases: ReadonlySet<string>
     readonly currentTls: NonNullable<IngressSpec['tls']>
+    /** The `pathKeyOf` each path that only the last good version has. */
+    readonly droppedPaths: ReadonlySet<string>
   }
+}
+
+/** Identifies a path. Of those with the same key, a server has only one. */
+export function pathKeyOf(host: string, { path, pathType }: Partial<Pick<IngressPath, 'path' | 'pathType'>>): string {
+  return `${host} ${pathType === 'Exact'} ${path || '/'}`
 }
 
 /** Returns the marker if the Ingress is a denial or a copy of one, and otherwise `undefined`. */

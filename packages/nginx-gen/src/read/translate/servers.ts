@@ -151,7 +151,7 @@ function addLocation(server: ServerDraft, location: LocationDraft, problems: Pro
   }
   const existing = server.locations[position] as LocationDraft
   // `isDefaultBackend` marks the `/` location that the server started with. A rule for `/` replaces it.
-  if (existing.isDefaultBackend) {
+  if (existing.isDefaultBackend || (existing.isDropped && !location.isDropped)) {
     server.locations[position] = location
     return true
   }

@@ -13,6 +13,7 @@ import {
   denialMarker,
   deniedRules,
   isCanary,
+  pathKeyOf,
   usesRegexPaths,
 } from './denial.ts'
 import type { ReadContext } from './drafts.ts'
@@ -65,16 +66,24 @@ export function buildUpdateDenial(
   const hostAnnotations = [...texts]
     .filter(([name, text]) => hostAnnotationPattern.test(name) && text !== '')
     .map(([name, text]) => [`${context.options.annotationsPrefix}/${name}`, text])
+  const currentTls = denial.spec?.tls ?? []
   const marker: DenialMarker = {
     hostProtection: addedHostProtection(current, previous, context),
     versions: {
       lastGoodHosts: new Set(previousRules.map(hostOf)),
       currentHosts: new Set(currentRules.map(hostOf)),
       currentAliases: new Set(currentAliases.flatMap(aliasPatterns).map(({ name }) => name)),
-      currentTls: denial.spec?.tls ?? [],
+      currentTls,
+      droppedPaths: new Set(droppedRules.flatMap(pathKeysOf)),
     },
   }
-  const { defaultBackend, tls = [] } = previous.spec ?? {}
+  const { defaultBackend, tls: previousTls = [] } = previous.spec ?? {}
+  // A host's first entry counts, so the current ones replace only those whose Secret is gone.
+  const gone = previousTls.filter(
+    ({ secretName }) => secretName && !context.snapshot.secrets.get(secretName, current.metadata?.namespace),
+  )
+  const tls =
+    gone.length === 0 ? previousTls : [...previousTls.filter((one) => !gone.includes(one)), ...currentTls, ...gone]
   // Without rules, the default backend is what holds the default server's `/` against other Ingresses.
   const catchAll = rules.length === 0 && defaultBackend !== undefined && { defaultBackend }
   const annotations = { ...denial.metadata?.annotations, ...Object.fromEntries(hostAnnotations) }
@@ -87,18 +96,24 @@ export function buildUpdateDenial(
   return result
 }
 
+/** Matches a `rewrite` that is no redirect. */
+const internalRewrite = /\brewrite\s+\S+\s+(?!["']?(?:https?:|\$scheme)|\S+\s+(?:permanent|redirect)\b)\S/g
+
 /**
- * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying. Both take requests past the
- * locations of the Ingress, so a denial that kept them would stay open.
+ * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying or internal rewrite. These
+ * take requests past the locations of the Ingress, so a denial that kept them would stay open.
  */
 export function removesBypass(current: Ingress, lastGood: Ingress, { options }: ReadContext): boolean {
   const before = annotationTextsOf(lastGood, options)
   const after = annotationTextsOf(current, options)
   const countPassthrough = (texts: typeof before): number => (flag.parse(texts.get('ssl-passthrough') ?? '') ? 1 : 0)
   // The update's snippet need not parse.
-  const countProxying = (texts: typeof before): number =>
-    (texts.get('server-snippet') ?? '').replaceAll(/#.*/g, '').match(/_pass\s/g)?.length ?? 0
-  return [countPassthrough, countProxying].some((count) => count(after) < count(before))
+  const counters = [/_pass\s/g, internalRewrite].map(
+    (pattern) =>
+      (texts: typeof before): number =>
+        (texts.get('server-snippet') ?? '').replaceAll(/#.*/g, '').match(pattern)?.length ?? 0,
+  )
+  return [countPassthrough, ...counters].some((count) => count(after) < count(before))
 }
 
 /** Returns the host-wide protection of `current` if it checks every request, and `previous` lacks that check. */
@@ -115,13 +130,15 @@ function addedHostProtection(current: Ingress, previous: Ingress, context: ReadC
 
 /** Returns `rules` without the paths that `others` have. Each host stays, since it keeps its settings. */
 function withoutPathsOf(others: Rules, rules: Rules): Rules {
-  const keysOf = (rule: Rules[number]): readonly string[] =>
-    (rule.http?.paths ?? []).map(({ path, pathType }) => `${hostOf(rule)} ${pathType === 'Exact'} ${path || '/'}`)
-  const taken = new Set(others.flatMap(keysOf))
+  const taken = new Set(others.flatMap(pathKeysOf))
   return rules.map((rule) => {
-    const isFree = keysOf(rule).map((key) => !taken.has(key))
+    const isFree = pathKeysOf(rule).map((key) => !taken.has(key))
     return { ...rule, http: { paths: (rule.http?.paths ?? []).filter((_, at) => isFree[at]) } }
   })
+}
+
+function pathKeysOf(rule: Rules[number]): readonly string[] {
+  return (rule.http?.paths ?? []).map((path) => pathKeyOf(hostOf(rule), path))
 }
 
 /** Matches the names and wildcards that nginx's `server_name` accepts. */
