@@ -4,7 +4,7 @@
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
-import { authorityOf, StaleConnectionError, TimeoutError } from './https-request.ts'
+import { authorityOf, type DohResponse, StaleConnectionError, TimeoutError } from './https-request.ts'
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /** The number of connections that take new queries. If all are full, a query waits for a stream of the least busy. */
@@ -19,16 +19,19 @@ interface Connection {
   /** Includes the requests that wait for the handshake. */
   requestCount: number
   hasAnswered: boolean
+  isOpen?: true
   hasFailedToOpen?: true
 }
 
-type Send<T> = (session: ClientHttp2Session | undefined) => Promise<T>
+type Send = (session: ClientHttp2Session | undefined) => Promise<DohResponse>
 
 export class HttpsSessions {
   private readonly upstream: Upstream
   private readonly tlsCache: UpstreamTlsCache
   /** The connections that take new requests. Any other is closed when its last request has ended. */
   private readonly usable = new Set<Connection>()
+  /** The requests that wait for the handshake of a further connection. Each takes the first stream that is offered. */
+  private readonly waiting = new Set<(connection: Connection) => void>()
   /** The limit that the upstream announced last. It applies to a new connection until that has its own. */
   private streamLimit = assumedStreamLimit
 
@@ -38,16 +41,22 @@ export class HttpsSessions {
   }
 
   /** Runs one request. `send` gets no session if the upstream supports only HTTP/1.1. */
-  async use<T>(options: ExchangeOptions, send: Send<T>): Promise<T> {
+  async use(options: ExchangeOptions, send: Send): Promise<DohResponse> {
     const [oldest] = this.usable
-    const connection = this.choose(options)
+    let connection = this.choose(options)
+    connection.requestCount++
+    if (oldest === undefined || connection === oldest) return this.useConnection(connection, send)
+    if (!connection.isOpen) connection = await this.awaitStream(connection)
+    // An upstream may limit its connections. If it refuses a further one, wait for a stream of the oldest.
     try {
-      return await this.useConnection(connection, send)
+      const response = await this.useConnection(connection, send)
+      const isRefused = connection !== oldest && (response.status === 429 || response.status === 503)
+      if (!isRefused || !this.usable.has(oldest)) return response
     } catch (cause) {
-      // An upstream may limit its connections. If a further one cannot be opened, wait for a stream of the oldest.
-      if (!connection.hasFailedToOpen || oldest === undefined || !this.usable.has(oldest)) throw cause
-      return this.useConnection(oldest, send)
+      if (!connection.hasFailedToOpen || !this.usable.has(oldest)) throw cause
     }
+    oldest.requestCount++
+    return this.useConnection(oldest, send)
   }
 
   /** Closes each connection once its requests have ended. */
@@ -55,9 +64,23 @@ export class HttpsSessions {
     for (const connection of this.usable) this.retire(connection)
   }
 
-  private async useConnection<T>(connection: Connection, send: Send<T>): Promise<T> {
+  /** Moves a request to a connection that frees a stream before the handshake of `opening` ends, if there is one. */
+  private awaitStream(opening: Connection): Promise<Connection> {
+    return new Promise((resolve) => {
+      const take = (connection: Connection): void => {
+        if (!this.waiting.delete(take)) return
+        opening.requestCount--
+        connection.requestCount++
+        resolve(connection)
+      }
+      this.waiting.add(take)
+      opening.session.finally(() => take(opening)).catch(() => {})
+    })
+  }
+
+  /** The request must already be in the connection's `requestCount`. */
+  private async useConnection(connection: Connection, send: Send): Promise<DohResponse> {
     const isReused = connection.hasAnswered
-    connection.requestCount++
     let session: ClientHttp2Session | undefined
     try {
       session = await connection.session
@@ -72,7 +95,9 @@ export class HttpsSessions {
       throw isLost && isReused && !(cause instanceof TimeoutError) ? new StaleConnectionError(cause) : cause
     } finally {
       connection.requestCount--
+      const [offerStream] = this.waiting
       if (!this.usable.has(connection)) this.retire(connection)
+      else if (connection.requestCount < connection.streamLimit) offerStream?.(connection)
     }
   }
 
@@ -100,6 +125,7 @@ export class HttpsSessions {
     socket: TLSSocket,
     { expireMs }: ExchangeOptions,
   ): ClientHttp2Session | undefined {
+    connection.isOpen = true
     if (socket.alpnProtocol !== 'h2') {
       socket.destroy()
       connection.streamLimit = Number.POSITIVE_INFINITY

@@ -319,6 +319,32 @@ describe('the HTTP/2 connections to an upstream', () => {
     expect(new Set(results)).toEqual(new Set(['reply']))
   })
 
+  it('take a stream that becomes free while the handshake of a further one stalls', async () => {
+    const { ask, server, sockets } = await start(2)
+    await ask()
+    server.removeAllListeners('connection').on('connection', (socket) => sockets.push(socket))
+    const results = await Promise.all(Array.from({ length: 7 }, () => ask(undefined, { handshakeTimeoutMs: 600_000 })))
+    expect(new Set(results)).toEqual(new Set(['reply']))
+  })
+
+  it.each([
+    [429, 'reply'],
+    [503, 'reply'],
+    [500, 'http status 500'],
+  ])('give a query that gets %i on a further one the result %j', async (status, result) => {
+    const { ask } = await start(1)
+    await ask()
+    const { held } = hold(ask, 1)
+    await vi.waitUntil(() => held.length === 1, 20_000)
+    const first = held[0].stream.session
+    const answer = (response) => {
+      if (response.stream.session === first) return response.end(reply)
+      response.writeHead(status).end()
+      held[0].end(reply)
+    }
+    expect(await ask(answer)).toBe(result)
+  })
+
   it('send a query only once if it fails on a further connection', async () => {
     const { ask } = await start(2)
     await ask()
