@@ -104,3 +104,38 @@ describe('an object that the files lack', () => {
     expect(await verdictOf(objects, { isComplete: true }, question)).toBe('fails')
   })
 })
+
+describe('a sign-in page', () => {
+  const keys = (host) => ({ 'auth-url': 'https://login.example.org/check', 'auth-signin': `http://${host}/start` })
+  const withHost = (objects, host) => JSON.parse(JSON.stringify(objects).replaceAll('"web.test"', `"${host}"`))
+  const isolate = (objects) => assertThat(loadCluster([first({}), web, objects])).toIsolate('', 'svc/shop/web')
+
+  it.each([
+    ['an Ingress', [ingressWith('web', keys('web.test'))]],
+    ['a route', routeWith('web', keys('web.test'))],
+  ])('in a loop does not isolate the backend of %s from a client with a session', async (_, objects) => {
+    await expect(async () => isolate(objects)).rejects.toThrow(/credentials/)
+  })
+
+  it.each([
+    ['sso.example.org', 1],
+    ['*.example.org', 0],
+  ])('under the hostname %s of a route gives %i findings of a loop', (host, count) => {
+    const objects = [...web, ...withHost(routeWith('web', keys('sso.example.org')), host)]
+    expect(lint(objects, { only: ['auth-signin-loop'] }).findings).toHaveLength(count)
+  })
+})
+
+it.each([
+  [office, 'fails'],
+  [{}, 'unknown'],
+])(
+  'with the settings %j, a route whose backend and grant are elsewhere has the verdict %s',
+  async (settings, verdict) => {
+    const [gateway, httpRoute] = route
+    const rules = [{ backendRefs: [{ name: 'api', namespace: 'other', port: 80 }] }]
+    expect(await verdictOf([...second(settings), gateway, { ...httpRoute, spec: { ...httpRoute.spec, rules } }])).toBe(
+      verdict,
+    )
+  },
+)

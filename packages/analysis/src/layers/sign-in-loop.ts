@@ -59,8 +59,9 @@ function externalAuthOf(
   // An ExternalAuth filter has no such settings.
   const { signin } = (features['external-auth'] ?? {}) as { readonly signin?: string }
   const route = gatewayTrace?.listener.routes.find(({ ref }) => ref === rule?.route)
+  // An Ingress or another Gateway may serve a name that a route covers only by a wildcard.
   const isCatchAll = route
-    ? servedHostnames(route.hostnames, gatewayTrace?.listener.hostname ?? anyHostname).includes(anyHostname)
+    ? !servedHostnames(route.hostnames, gatewayTrace?.listener.hostname ?? anyHostname).includes(request.host)
     : decision.server?.host === '_'
   return { url: authUrl, signIn: signin, isCatchAll }
 }

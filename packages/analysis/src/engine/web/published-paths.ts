@@ -7,7 +7,7 @@ import type { Doubt } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { vendorObjectsWithBackend, vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { decidingHop, unknownHop } from '../hop.ts'
+import { decidingHop, unknownHop, verdictOf } from '../hop.ts'
 import { nginxAnnotationPrefix } from '../ingress/ingress-rules.ts'
 import type { Question } from '../read-question.ts'
 import { chosenEntryPoint } from '../service/chosen-entry-point.ts'
@@ -55,10 +55,10 @@ export function findPublishedPaths(
   if (!isAllPorts && servicePort === undefined) return []
   const paths = rules
     .filter((rule) => isAllPorts || [servicePort?.port, servicePort?.name, servicePort?.targetPort].includes(rule.port))
-    .map((rule) => conclusivePath(rule, simulateRequest(rule.sampleRequest)))
+    .map((rule) => conclusivePath(rule, simulateRequest))
   const actionPaths = listPublications(context.input)
     .filter((rule) => isAlbActionFor(context, rule, refOf(service, 'Service')))
-    .map((rule) => conclusivePath(rule, simulateRequest(rule.sampleRequest)))
+    .map((rule) => conclusivePath(rule, simulateRequest))
   return [...paths, ...actionPaths, ...pathsOutsideRules(context, service, rules.length > 0)]
 }
 
@@ -68,8 +68,9 @@ export function findPublishedPaths(
  */
 function conclusivePath(
   { owner, service, sampleRequest }: Publication,
-  { hops, reachedBackends }: FollowedPath,
+  simulateRequest: (question: Question) => FollowedPath,
 ): NetworkPath {
+  const { hops, reachedBackends } = simulateRequest(sampleRequest)
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
   const path = {
     name: sampleRequest.to,
@@ -77,8 +78,11 @@ function conclusivePath(
     reachedBackends: reachedBackends.filter((one) => isService(one.service)),
   }
   // The deciding hop is the step that determines the verdict. Its `cause` names the responsible object and field.
-  const { verdict, stage, cause } = decidingHop(hops) ?? {}
+  const { verdict, stage, cause, needsLogin } = decidingHop(hops) ?? {}
   if (path.reachedBackends.length > 0 || verdict === 'unknown') return path
+  // A sign-in loop stops only clients without a session.
+  if (needsLogin && verdictOf(simulateRequest({ ...sampleRequest, credentials: ['all'] }).hops) !== 'fails')
+    return unknownPath(`a client with credentials may get to ${printRef(service)} by ${sampleRequest.to}`, owner)
   // A failure before routing, or at the Service and its Pods, applies to every request.
   const failsBeforeRouting = !hops.some((hop) => hop.stage === 'route')
   const failsAtService = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
