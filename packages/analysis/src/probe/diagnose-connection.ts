@@ -59,13 +59,15 @@ export function diagnoseConnection(evidence: ConnectionEvidence): readonly Hop[]
 
 /**
  * Reports whether a request lacked the user's headers, and got a reply that they might have prevented: a client error,
- * or a redirect of an unverified server, such as to a login. A rejected protocol or host has another cause.
+ * 500, a closed connection, or a redirect of an unverified server, such as to a login. A rejected protocol or host has
+ * another cause.
  */
 function mayNeedUserHeaders(exchange: ProbeExchange): boolean {
-  const { status = 0, peerProtocol, rejectsHost } = exchange.reply
+  const { outcome, status = 0, peerProtocol, rejectsHost } = exchange.reply
   const hasOtherCause = status === 421 || peerProtocol !== undefined || rejectsHost === true
   const lowestStatus = exchange.check.sendsHeaders === 'if-verified' ? 300 : 400
-  return lacksUserHeaders(exchange) && status >= lowestStatus && status < 500 && !hasOtherCause
+  const isRefusal = outcome === 'closed' || (status >= lowestStatus && status <= 500)
+  return lacksUserHeaders(exchange) && isRefusal && !hasOtherCause
 }
 
 function droppedHeadersHop({ check, reply }: ProbeExchange, { route }: CandidateCauses): Hop {

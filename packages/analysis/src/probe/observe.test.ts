@@ -81,6 +81,7 @@ describe('the headers of -H', () => {
 
   it.each([
     [403, 'unknown'],
+    [500, 'unknown'],
     [502, 'fails'],
     [200, 'reaches'],
   ])('if they were dropped, status %i gives the verdict %s', async (status, verdict) => {
@@ -89,6 +90,22 @@ describe('the headers of -H', () => {
     const { probed } = await probeFakeCluster({ to: 'https://api/', headers, outputs, objects })
     expect(probed.verdict).toBe(verdict)
     expect(probed.probe.connections[1]).toContain('without the headers of -H')
+  })
+
+  it.each([
+    [headers, 'unknown'],
+    [[], 'fails'],
+  ])('being %j, an unverified server that closes the connection gives the verdict %s', async (given, verdict) => {
+    const closed =
+      'curl: (60) SSL certificate problem: self-signed certificate\n* Connected to api (10.96.0.80) port 443\ncurl: (52) Empty reply from server\n'
+    const objects = [service('api', { clusterIP: '10.96.0.80', ports: [{ port: 443, targetPort: 8080 }] })]
+    const { probed } = await probeFakeCluster({
+      to: 'https://api/',
+      headers: given,
+      outputs: { 'https api ': closed },
+      objects,
+    })
+    expect(probed.verdict).toBe(verdict)
   })
 
   it('go to an endpoint whatever its certificate', async () => {

@@ -108,7 +108,8 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
   // The script only opens a connection for a TCP check, or if the container has no tool that can send the request.
   if (kind === 'tcp' || lacksTool(text)) return { outcome: 'open' }
   const [peerProtocol] = protocolPatterns.find(([, pattern]) => pattern.test(text)) ?? []
-  return { outcome: timeoutPattern.test(text) ? 'silent' : 'closed', ...(peerProtocol && { peerProtocol }) }
+  if (timeoutPattern.test(text)) return { outcome: 'silent', ...(peerProtocol && { peerProtocol }) }
+  return { outcome: 'closed', ...(peerProtocol ? { peerProtocol } : certificateProblem && { certificateProblem }) }
 }
 
 /** A 400 response may say that the port needs TLS or a client certificate. */
