@@ -32,7 +32,7 @@ export async function followInput(
   const namedPaths = [given.corefile, ...inputPathsOf(given), ...(given.values ?? [])].filter(
     (path) => path !== '' && path !== '-',
   )
-  const pipeTexts = await readPipes(namedPaths, output)
+  const pipeTexts = await readPipes([...namedPaths, ...(given.values ?? [])], output)
   const readCorefile = async (): ReturnType<typeof readCorefileFlag> => {
     const text = pipeTexts.get(given.corefile)
     return text === undefined ? readCorefileFlag(given, output) : { text, fileName: given.corefile }

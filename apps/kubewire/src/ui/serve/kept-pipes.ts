@@ -8,7 +8,7 @@ import { readFileOrStdin } from '../../input/read-text.ts'
 import type { Output } from '../../output/output.ts'
 import { watchShutdownSignals } from '../../up/until-signal.ts'
 
-/** Reads those paths that are neither a regular file nor a directory. Returns their texts by path. */
+/** Reads `-`, and the paths that are neither a regular file nor a directory. Returns their texts by path. */
 export async function readPipes(paths: readonly string[], output: Output): Promise<ReadonlyMap<string, string>> {
   const texts = new Map<string, string>()
   for (const path of new Set(paths.filter(isPipe))) texts.set(path, await readFileOrStdin(path, output))
@@ -46,6 +46,7 @@ export async function withPipesAsFiles<T>(
 }
 
 function isPipe(path: string): boolean {
+  if (path === '-') return true
   try {
     const info = statSync(path)
     return !info.isFile() && !info.isDirectory()

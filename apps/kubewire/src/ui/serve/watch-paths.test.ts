@@ -8,6 +8,8 @@ it.each([
   ['notes.txt', false],
   ['.a.yaml.swp', false],
   ['chart/ui.log', false],
+  ['chart/templates/.a.yaml.swp', false],
+  ['chart/files/.ports', true],
   ['b.yaml', true],
   ['Kustomization', true],
   ['main.jsonnet', true],

@@ -25,6 +25,8 @@ interface PathState {
 
 /** File times come from a coarse clock, which may lag by this much. */
 const clockToleranceMs = 20
+/** Matches Vim's swap files, which change with every few keystrokes. */
+const swapFilePattern = /^\..+\.sw[a-p]$/
 
 export function createPathWatcher(): PathWatcher {
   // The fingerprint of each path as it was read, or undefined if it changed during the read.
@@ -104,7 +106,7 @@ export function readPathState(path: string, isInChart = false, ancestors: readon
   const parts = entries.flatMap((entry) => {
     const { name } = entry
     const child = join(path, name)
-    if (name === '.git' || name === 'node_modules') return []
+    if (name === '.git' || name === 'node_modules' || swapFilePattern.test(name)) return []
     const isManifest = /\.(?:ya?ml|json)$|^Kustomization$/.test(name)
     if ((coversAll && !isLog(child)) || isManifest || (entry.isDirectory() && (coversAll || isChart(child))))
       return { name, ...readPathState(child, coversAll, [...ancestors, real]) }
