@@ -63,8 +63,9 @@ export function diagnoseConnection(evidence: ConnectionEvidence): readonly Hop[]
  * another cause.
  */
 function mayNeedUserHeaders(exchange: ProbeExchange): boolean {
-  const { outcome, status = 0, peerProtocol, rejectsHost } = exchange.reply
-  const hasOtherCause = status === 421 || peerProtocol !== undefined || rejectsHost === true
+  const { outcome, status = 0, peerProtocol, rejectsHost, certificateProblem } = exchange.reply
+  const isOtherProtocol = peerProtocol !== undefined && !(peerProtocol === 'tls' && certificateProblem !== undefined)
+  const hasOtherCause = status === 421 || isOtherProtocol || rejectsHost === true
   const lowestStatus = exchange.check.sendsHeaders === 'if-verified' ? 300 : 400
   const isRefusal = outcome === 'closed' || (status >= lowestStatus && status <= 500)
   return lacksUserHeaders(exchange) && isRefusal && !hasOtherCause

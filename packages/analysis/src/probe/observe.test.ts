@@ -92,19 +92,16 @@ describe('the headers of -H', () => {
     expect(probed.probe.connections[1]).toContain('without the headers of -H')
   })
 
+  const curlClosed = 'curl: (60) self-signed certificate\n* Connected to api\ncurl: (52) Empty reply from server\n'
+  const nodeClosed = 'Connected\nTLS established {}\nverify error:num=0:DEPTH_ZERO_SELF_SIGNED_CERT\n'
   it.each([
-    [headers, 'unknown'],
-    [[], 'fails'],
-  ])('being %j, an unverified server that closes the connection gives the verdict %s', async (given, verdict) => {
-    const closed =
-      'curl: (60) SSL certificate problem: self-signed certificate\n* Connected to api (10.96.0.80) port 443\ncurl: (52) Empty reply from server\n'
+    [headers, curlClosed, 'unknown'],
+    [headers, nodeClosed, 'unknown'],
+    [[], nodeClosed, 'fails'],
+  ])('being %j, an unverified server that closes with %j gives the verdict %s', async (given, output, verdict) => {
     const objects = [service('api', { clusterIP: '10.96.0.80', ports: [{ port: 443, targetPort: 8080 }] })]
-    const { probed } = await probeFakeCluster({
-      to: 'https://api/',
-      headers: given,
-      outputs: { 'https api ': closed },
-      objects,
-    })
+    const outputs = { 'https api ': output }
+    const { probed } = await probeFakeCluster({ to: 'https://api/', headers: given, outputs, objects })
     expect(probed.verdict).toBe(verdict)
   })
 

@@ -109,7 +109,7 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
   if (kind === 'tcp' || lacksTool(text)) return { outcome: 'open' }
   const [peerProtocol] = protocolPatterns.find(([, pattern]) => pattern.test(text)) ?? []
   if (timeoutPattern.test(text)) return { outcome: 'silent', ...(peerProtocol && { peerProtocol }) }
-  return { outcome: 'closed', ...(peerProtocol ? { peerProtocol } : certificateProblem && { certificateProblem }) }
+  return { outcome: 'closed', ...(peerProtocol && { peerProtocol }), ...(certificateProblem && { certificateProblem }) }
 }
 
 /** A 400 response may say that the port needs TLS or a client certificate. */

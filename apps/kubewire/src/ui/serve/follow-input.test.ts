@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { followInput } from './follow-input.ts'
-import { withPipesAsFiles } from './kept-pipes.ts'
+import { readPipes, withPipesAsFiles } from './kept-pipes.ts'
 
 const service = (name) => `{apiVersion: v1, kind: Service, metadata: {name: ${name}}, spec: {ports: [{port: 80}]}}`
 
@@ -25,6 +25,11 @@ it('keeps the text of a pipe when another file changes', async () => {
   const names = () => source.current().document.objects.map(({ metadata }) => metadata.name)
   await vi.waitFor(() => expect(names()).toEqual(['piped', 'new']), 10_000)
   expect(source.current().document.failure).toBeUndefined()
+})
+
+it('keeps standard input as a pipe, but no regular file', async () => {
+  const texts = await readPipes(['-', process.execPath], { readStdin: async () => 'port: 80' })
+  expect([...texts]).toEqual([['-', 'port: 80']])
 })
 
 it('gives Helm the text of a pipe as a file, and removes it afterwards', async () => {
