@@ -2,6 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { get } from 'node:https'
 import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { connect as connectTls } from 'node:tls'
 import { afterEach, expect, test } from 'vitest'
 import { type EndpointOptions, type Endpoints, serveEndpoints } from './http-endpoints.ts'
 
@@ -130,4 +133,21 @@ test.skipIf(!hasOpenssl)('setTls keeps the last ca until it is given another', a
   open.setTls({ ...server, ca: bob.cert })
   open.setTls(server)
   expect([await isAccepted(ann), await isAccepted(bob)]).toEqual([false, true])
+})
+
+test.skipIf(!hasOpenssl).each([
+  ['TCP', 'a late reply'],
+  ['TLS', 'a late reply'],
+  ['TCP', 'none'],
+  ['TLS', 'none'],
+])('a client that closes its side over %s gets %s, and is disconnected', async (transport, reply) => {
+  const routes = { '/': () => (reply === 'none' ? new Promise(() => {}) : sleep(100, { body: reply })) }
+  await serve({ routes, ...(transport === 'TLS' && { tls: selfSigned('server') }) })
+  const socket = (transport === 'TLS' ? connectTls : connect)({
+    host: '127.0.0.1',
+    port: open.port,
+    rejectUnauthorized: false,
+  })
+  const received = await text(socket.end('GET / HTTP/1.0\r\n\r\n'))
+  expect(received.split('\r\n\r\n')[1] ?? 'none').toBe(reply)
 })

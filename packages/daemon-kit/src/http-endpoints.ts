@@ -4,7 +4,7 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
-import type { AddressInfo, ListenOptions } from 'node:net'
+import type { AddressInfo, ListenOptions, Socket } from 'node:net'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { Log } from './log.ts'
 import { type StreamedBody, streamBody } from './scrape-reply.ts'
@@ -74,6 +74,9 @@ export interface Endpoints {
   close(): Promise<void>
 }
 
+/** A client that has given up looks like one that has closed only its side, so neither may keep an idle connection. */
+const halfClosedIdleMs = 2000
+
 /** Starts listening. Rejects with Node's error when the address cannot be bound. */
 export async function serveEndpoints(options: EndpointOptions): Promise<Endpoints> {
   const { requestTimeoutMs = 10_000 } = options
@@ -91,6 +94,10 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
   const server: Server = tlsServer ?? createServer(limits, onRequest)
   // Otherwise Node breaks off a streamed response once the client has closed its side, as `nc -N` does.
   Object.assign(server, { httpAllowHalfOpen: true })
+  server.on(tlsServer ? 'secureConnection' : 'connection', (socket: Socket) => {
+    socket.allowHalfOpen = true
+    socket.once('end', () => socket.setTimeout(halfClosedIdleMs))
+  })
   server.maxConnections = options.maxConnections ?? 256
   server.on('clientError', (_error, socket) => socket.destroy())
   tlsServer?.on('tlsClientError', (_error, socket) => socket.destroy())
