@@ -150,21 +150,28 @@ describe('the denial of an update', () => {
     expect([statusOf('/admin'), statusOf('/admin/files'), statusOf('/')]).toEqual([503, status, 200])
   })
 
+  const toSibling = 'rewrite ^/admin /v1 last;'
   it.each([
-    ['rewrite ^/admin /v1 last;', 503, 404],
-    ['rewrite ^/old /v1 permanent;', 503, 'news'],
-  ])('that removes the snippet %j gives its path %j, and its alias %j', async (text, own, ofAlias) => {
-    const alias = { 'server-alias': 'old.test' }
-    const versions = [admin({ ...alias, 'server-snippet': text }), admin({ ...alias, ...allowlist, ...typo })]
-    const { answerOf } = await afterUpdates(versions)
-    expect([answerOf('/admin'), answerOf('/'), answerOf('/', 'old.test')]).toEqual([own, 'news', ofAlias])
+    [toSibling, '', 503, 'news'],
+    [`if ($uri) { ${toSibling} }`, `# ${toSibling}`, 503, 'news'],
+    [toSibling, toSibling.slice(0, -1), 'news', 'news'],
+    [toSibling, 'rewrite ^/(admin|staff) /v1 last;', 'news', 'news'],
+    ['rewrite ^/$ /v1 permanent;', '', 503, 301],
+    [`${toSibling} deny all;`, '', 503, 403],
+  ])('from the snippet %j to %j gives its path %j, and its alias %j', async (before, after, own, ofAlias) => {
+    const withSnippet = (text, more) => admin({ 'server-alias': 'old.test', 'server-snippet': text, ...more })
+    const { answerOf } = await afterUpdates([withSnippet(before), withSnippet(after, { ...allowlist, ...typo })])
+    expect([answerOf('/admin'), answerOf('/', 'old.test')]).toEqual([own, ofAlias])
   })
 
-  it('leaves a path that it drops, but no other, to a younger Ingress with the same path', async () => {
+  it.each([
+    [{}, 'shop'],
+    [{ 'denylist-source-range': '192.0.2.0/24' }, 503],
+  ])('of a version with %j gives a dropped path, which a younger Ingress has too, to %j', async (before, answer) => {
     const paths = ['/admin', '/docs']
     const others = [ingress('shop', 'about', {}, { host, paths })]
-    const { answerOf } = await afterUpdates([admin({}, { paths }), admin({ ...allowlist, ...typo })], { others })
-    expect(paths.map((path) => answerOf(path))).toEqual([503, 'shop'])
+    const { answerOf } = await afterUpdates([admin(before, { paths }), admin({ ...allowlist, ...typo })], { others })
+    expect(paths.map((path) => answerOf(path))).toEqual([503, answer])
   })
 
   it.each([

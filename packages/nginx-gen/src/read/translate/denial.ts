@@ -39,7 +39,7 @@ export interface DenialMarker {
     readonly currentHosts: ReadonlySet<string>
     readonly currentAliases: ReadonlySet<string>
     readonly currentTls: NonNullable<IngressSpec['tls']>
-    /** The `pathKeyOf` each path that only the last good version has. */
+    /** The `pathKeyOf` each path that only the last good version has, unless that version protects it. */
     readonly droppedPaths: ReadonlySet<string>
   }
 }

@@ -35,7 +35,7 @@ export interface LocationDraft {
   readonly denialReason: string | undefined
   /** The parsed annotations of the Ingress. */
   readonly features: FeatureValues
-  /** Whether a rejected update has dropped the path. Another Ingress may then take it. */
+  /** Whether a rejected update has dropped the path, which was open. Another Ingress may then take it. */
   readonly isDropped?: boolean
   /** See `exemptHostOf`. */
   readonly exemptHost?: string

@@ -48,15 +48,21 @@ export function buildUpdateDenial(
   const rules = [...currentRules, ...(closesOldPaths ? droppedRules : withoutPathsOf(previousRules, previousRules))]
 
   const texts = new Map(annotationTextsOf(previous, context.options))
+  const currentTexts = annotationTextsOf(current, context.options)
+  texts.set(
+    'server-snippet',
+    withoutRemovedRewrites(texts.get('server-snippet') ?? '', currentTexts.get('server-snippet') ?? ''),
+  )
   // A dropped alias goes with the paths that are not closed. Otherwise it would lead them to another Ingress.
   const losesPaths = !closesOldPaths && droppedRules.some(({ http }) => http?.paths?.length)
-  const wantedAliases = new Set(splitList(annotationTextsOf(current, context.options).get('server-alias') ?? ''))
+  const wantedAliases = new Set(splitList(currentTexts.get('server-alias') ?? ''))
   const previousAliases = splitList(texts.get('server-alias') ?? '').filter(
     (alias) => !losesPaths || wantedAliases.has(alias),
   )
   // An alias stays on the hosts that have the last good host-wide protection, which a new host does not get.
   // If the old paths are not closed there, only a check of every request protects them.
-  const staysProtected = listDeclaredProtections(previous, context).some(
+  const previousProtections = listDeclaredProtections(previous, context)
+  const staysProtected = previousProtections.some(
     ({ ofHost, checksEveryRequest }) => ofHost !== undefined && (closesOldPaths || checksEveryRequest),
   )
   const staying = staysProtected ? previousAliases : []
@@ -74,7 +80,7 @@ export function buildUpdateDenial(
       currentHosts: new Set(currentRules.map(hostOf)),
       currentAliases: new Set(currentAliases.flatMap(aliasPatterns).map(({ name }) => name)),
       currentTls,
-      droppedPaths: new Set(droppedRules.flatMap(pathKeysOf)),
+      droppedPaths: new Set(previousProtections.length > 0 ? [] : droppedRules.flatMap(pathKeysOf)),
     },
   }
   const { defaultBackend, tls: previousTls = [] } = previous.spec ?? {}
@@ -96,24 +102,32 @@ export function buildUpdateDenial(
   return result
 }
 
-/** Matches a `rewrite` that is no redirect. */
-const internalRewrite = /\brewrite\s+\S+\s+(?!["']?(?:https?:|\$scheme)|\S+\s+(?:permanent|redirect)\b)\S/g
+/** Matches a `rewrite` directive that is no redirect, and captures its regex. */
+const internalRewrite =
+  /(?<=(?:^|[;{}])[ \t]*)rewrite\s+(\S+)\s+(?!["']?(?:https?:|\$scheme))[^\s;]+(?:\s+(?:last|break))?\s*;/gm
+
+/** An internal rewrite takes a request past a closed path, so those that the update removes are not kept. */
+function withoutRemovedRewrites(snippet: string, update: string): string {
+  // The update's snippet need not parse.
+  const [before = '', after = ''] = [snippet, update].map((text) => text.replaceAll(/#.*/g, ''))
+  if (after.split('rewrite').length >= before.split('rewrite').length) return snippet
+  return snippet
+    .replaceAll(internalRewrite, (directive, regex: string) => (after.includes(regex) ? directive : ''))
+    .trim()
+}
 
 /**
- * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying or internal rewrite. These
- * take requests past the locations of the Ingress, so a denial that kept them would stay open.
+ * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying. Both take requests past the
+ * locations of the Ingress, so a denial that kept them would stay open.
  */
 export function removesBypass(current: Ingress, lastGood: Ingress, { options }: ReadContext): boolean {
   const before = annotationTextsOf(lastGood, options)
   const after = annotationTextsOf(current, options)
   const countPassthrough = (texts: typeof before): number => (flag.parse(texts.get('ssl-passthrough') ?? '') ? 1 : 0)
   // The update's snippet need not parse.
-  const counters = [/_pass\s/g, internalRewrite].map(
-    (pattern) =>
-      (texts: typeof before): number =>
-        (texts.get('server-snippet') ?? '').replaceAll(/#.*/g, '').match(pattern)?.length ?? 0,
-  )
-  return [countPassthrough, ...counters].some((count) => count(after) < count(before))
+  const countProxying = (texts: typeof before): number =>
+    (texts.get('server-snippet') ?? '').replaceAll(/#.*/g, '').match(/_pass\s/g)?.length ?? 0
+  return [countPassthrough, countProxying].some((count) => count(after) < count(before))
 }
 
 /** Returns the host-wide protection of `current` if it checks every request, and `previous` lacks that check. */
