@@ -151,3 +151,11 @@ test.skipIf(!hasOpenssl).each([
   const received = await text(socket.end('GET / HTTP/1.0\r\n\r\n'))
   expect(received.split('\r\n\r\n')[1] ?? 'none').toBe(reply)
 })
+
+test('a client that closes its side gets a whole large response, although it pauses', async () => {
+  const body = 'x'.repeat(20_000_000)
+  await serve({ routes: { '/': () => ({ body }) } })
+  const socket = connect(open.port, '127.0.0.1').end('GET / HTTP/1.0\r\n\r\n')
+  await sleep(4500)
+  expect((await text(socket)).length).toBeGreaterThan(body.length)
+})

@@ -74,9 +74,6 @@ export interface Endpoints {
   close(): Promise<void>
 }
 
-/** A client that has given up looks like one that has closed only its side, so neither may keep an idle connection. */
-const halfClosedIdleMs = 2000
-
 /** Starts listening. Rejects with Node's error when the address cannot be bound. */
 export async function serveEndpoints(options: EndpointOptions): Promise<Endpoints> {
   const { requestTimeoutMs = 10_000 } = options
@@ -96,7 +93,7 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
   Object.assign(server, { httpAllowHalfOpen: true })
   server.on(tlsServer ? 'secureConnection' : 'connection', (socket: Socket) => {
     socket.allowHalfOpen = true
-    socket.once('end', () => socket.setTimeout(halfClosedIdleMs))
+    socket.once('end', () => destroyIfUnanswered(socket))
   })
   server.maxConnections = options.maxConnections ?? 256
   server.on('clientError', (_error, socket) => socket.destroy())
@@ -121,6 +118,15 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
         server.closeAllConnections()
       }),
   }
+}
+
+/** A client that has given up looks like one that has closed only its side, so neither waits long for a response. */
+function destroyIfUnanswered(socket: Socket): void {
+  const { bytesWritten } = socket
+  const timer = setTimeout(() => {
+    if (socket.bytesWritten === bytesWritten && socket.writableLength === 0) socket.destroy()
+  }, 2000).unref()
+  socket.once('close', () => clearTimeout(timer))
 }
 
 function listenOptionsOf({ address, port, isIpv6Only: ipv6Only = false }: EndpointOptions): ListenOptions {
