@@ -152,12 +152,13 @@ describe('the denial of an update', () => {
 
   const toSibling = 'rewrite ^/admin /v1 last;'
   it.each([
-    [toSibling, '', 503, 'news'],
-    [`if ($uri) { ${toSibling} }`, `# ${toSibling}`, 503, 'news'],
+    [toSibling, '', 503, 404],
+    [`if ($uri) { ${toSibling} }`, `# ${toSibling}`, 503, 404],
+    [toSibling, 'rewrite ^/admin /v1 permanent;', 503, 404],
+    [toSibling, 'rewrite ^/admin/old /v1 last;', 503, 404],
+    [toSibling, 'rewrite ^/admin\n  /v1 last; expires 1h;', 'news', 'news'],
     [toSibling, toSibling.slice(0, -1), 'news', 'news'],
-    [toSibling, 'rewrite ^/(admin|staff) /v1 last;', 'news', 'news'],
     ['rewrite ^/$ /v1 permanent;', '', 503, 301],
-    [`${toSibling} deny all;`, '', 503, 403],
   ])('from the snippet %j to %j gives its path %j, and its alias %j', async (before, after, own, ofAlias) => {
     const withSnippet = (text, more) => admin({ 'server-alias': 'old.test', 'server-snippet': text, ...more })
     const { answerOf } = await afterUpdates([withSnippet(before), withSnippet(after, { ...allowlist, ...typo })])

@@ -3,6 +3,7 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
+import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { flag, splitList } from '../../language/values/values.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { annotationTextsOf, type HostProtection, listDeclaredProtections } from '../protections/declared.ts'
@@ -48,14 +49,9 @@ export function buildUpdateDenial(
   const rules = [...currentRules, ...(closesOldPaths ? droppedRules : withoutPathsOf(previousRules, previousRules))]
 
   const texts = new Map(annotationTextsOf(previous, context.options))
-  const currentTexts = annotationTextsOf(current, context.options)
-  texts.set(
-    'server-snippet',
-    withoutRemovedRewrites(texts.get('server-snippet') ?? '', currentTexts.get('server-snippet') ?? ''),
-  )
   // A dropped alias goes with the paths that are not closed. Otherwise it would lead them to another Ingress.
   const losesPaths = !closesOldPaths && droppedRules.some(({ http }) => http?.paths?.length)
-  const wantedAliases = new Set(splitList(currentTexts.get('server-alias') ?? ''))
+  const wantedAliases = new Set(splitList(annotationTextsOf(current, context.options).get('server-alias') ?? ''))
   const previousAliases = splitList(texts.get('server-alias') ?? '').filter(
     (alias) => !losesPaths || wantedAliases.has(alias),
   )
@@ -102,23 +98,9 @@ export function buildUpdateDenial(
   return result
 }
 
-/** Matches a `rewrite` directive that is no redirect, and captures its regex. */
-const internalRewrite =
-  /(?<=(?:^|[;{}])[ \t]*)rewrite\s+(\S+)\s+(?!["']?(?:https?:|\$scheme))[^\s;]+(?:\s+(?:last|break))?\s*;/gm
-
-/** An internal rewrite takes a request past a closed path, so those that the update removes are not kept. */
-function withoutRemovedRewrites(snippet: string, update: string): string {
-  // The update's snippet need not parse.
-  const [before = '', after = ''] = [snippet, update].map((text) => text.replaceAll(/#.*/g, ''))
-  if (after.split('rewrite').length >= before.split('rewrite').length) return snippet
-  return snippet
-    .replaceAll(internalRewrite, (directive, regex: string) => (after.includes(regex) ? directive : ''))
-    .trim()
-}
-
 /**
- * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying. Both take requests past the
- * locations of the Ingress, so a denial that kept them would stay open.
+ * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying or internal rewrite. These
+ * take requests past the locations of the Ingress, so a denial that kept them would stay open.
  */
 export function removesBypass(current: Ingress, lastGood: Ingress, { options }: ReadContext): boolean {
   const before = annotationTextsOf(lastGood, options)
@@ -127,7 +109,22 @@ export function removesBypass(current: Ingress, lastGood: Ingress, { options }: 
   // The update's snippet need not parse.
   const countProxying = (texts: typeof before): number =>
     (texts.get('server-snippet') ?? '').replaceAll(/#.*/g, '').match(/_pass\s/g)?.length ?? 0
-  return [countPassthrough, countProxying].some((count) => count(after) < count(before))
+  if ([countPassthrough, countProxying].some((count) => count(after) < count(before))) return true
+  const rewrites = internalRewritesOf(before.get('server-snippet') ?? '')
+  if (rewrites.length === 0) return false
+  const update = after.get('server-snippet') ?? ''
+  const statements = update.replaceAll(/#.*/g, '').match(/\brewrite\s[^;\n]*/g) ?? []
+  const kept = new Set([update, ...statements.map((statement) => `${statement};`)].flatMap(internalRewritesOf))
+  return rewrites.some((rewrite) => !kept.has(rewrite))
+}
+
+/** Returns the arguments of each `rewrite` that is no redirect. */
+function internalRewritesOf(snippet: string): readonly string[] {
+  return flattenDirectives(snippetDirectives(snippet)).flatMap(({ name, args }) => {
+    const [, replacement = '', flagName = ''] = args
+    const isRedirect = /^(?:https?:\/\/|\$scheme)/.test(replacement) || /^(?:permanent|redirect)$/.test(flagName)
+    return name === 'rewrite' && !isRedirect ? args.join(' ') : []
+  })
 }
 
 /** Returns the host-wide protection of `current` if it checks every request, and `previous` lacks that check. */
