@@ -139,3 +139,37 @@ it.each([
     )
   },
 )
+
+describe('toIsolate, if an exact rule takes the sample request of a prefix rule,', () => {
+  const list = { 'allowlist-source-range': '10.0.0.0/8' }
+  const loop = { 'auth-url': 'https://login.example.org/check', 'auth-signin': 'http://web.test/start' }
+  const isolate = async (objects) =>
+    assertThat(loadCluster([web, application('home'), objects], { isComplete: true })).toIsolate(
+      stranger.from,
+      'svc/shop/web',
+    )
+  const withExactRule = (keys, editExact, editPrefix = (rule) => rule) =>
+    routeWith('web', keys).map((one) => {
+      if (one.kind !== 'HTTPRoute') return one
+      const [rule] = one.spec.rules
+      const exact = { ...rule, matches: [{ path: { type: 'Exact', value: '/' } }], ...editExact }
+      return { ...one, spec: { ...one.spec, rules: [editPrefix(rule), exact] } }
+    })
+  const toHome = (port) => ({ backendRefs: [{ name: 'home', port }] })
+  const ofIngress = ingressWith('web', {})
+  const backend = { service: { name: 'home', port: { number: 81 } } }
+  ofIngress.spec.rules[0].http.paths.push({ path: '/', pathType: 'Exact', backend })
+
+  it.each([
+    ['has a wrong port', withExactRule({}, toHome(81))],
+    ['has a wrong port behind a sign-in loop', withExactRule(loop, toHome(81))],
+    ['has a wrong port in an Ingress', [first({}), ofIngress]],
+    ['alone has an allow list', withExactRule(list, toHome(80), (rule) => ({ ...rule, filters: [] }))],
+  ])('is undecided if that rule %s', async (_, objects) => {
+    await expect(isolate(objects)).rejects.toThrow(/another request may|with credentials may/)
+  })
+
+  it('passes if both rules have the allow list', async () => {
+    await expect(isolate(withExactRule(list, toHome(80)))).resolves.toBeUndefined()
+  })
+})

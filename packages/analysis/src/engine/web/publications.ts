@@ -25,6 +25,8 @@ export interface Publication {
   readonly service: ObjectRef
   readonly port: string | number | undefined
   readonly sampleRequest: Question
+  /** The owner's field with the HTTP rule or path, such as `spec.rules[0]`. */
+  readonly field?: string
   /**
    * An Ingress is served over both HTTP and HTTPS. True for the secondary scheme: HTTP if the Ingress uses TLS or SSL
    * passthrough, and HTTPS otherwise.
@@ -97,7 +99,7 @@ function ingressPublications(ingress: Ingress): readonly Publication[] {
   ])
   const { tls = [], rules = [] } = ingress.spec ?? {}
   const schemes = tls.length > 0 || annotation('ssl-passthrough') ? ['https', 'http'] : ['http', 'https']
-  return listIngressPathRules([ingress]).flatMap(({ host, path, pathType, backend }) => {
+  return listIngressPathRules([ingress]).flatMap(({ host, path, pathType, backend, field }) => {
     const { name, port } = backend?.service ?? {}
     if (name === undefined) return []
     const isDefault = pathType === 'default'
@@ -108,6 +110,7 @@ function ingressPublications(ingress: Ingress): readonly Publication[] {
         owner,
         service: { ...owner, kind: 'Service', name },
         port: port?.name || port?.number,
+        field,
         isSecondaryScheme: scheme !== schemes[0],
         sampleRequest: { to: sampleUrl(scheme, hostname, isDefault ? '/any' : path), headers },
       })),
@@ -157,7 +160,13 @@ function rulePublications(
   return backendRefsWithWeight(routeManifest(snapshot, route)?.spec?.rules?.[ruleIndex]?.backendRefs).map(
     ({ reference }) => {
       const { kind = 'Service', namespace = route.namespace ?? '', name, port } = reference
-      return { owner: route, service: { kind, namespace, name }, port, sampleRequest: sampleRequestFor(rule, listener) }
+      return {
+        owner: route,
+        service: { kind, namespace, name },
+        port,
+        field: `spec.rules[${ruleIndex}]`,
+        sampleRequest: sampleRequestFor(rule, listener),
+      }
     },
   )
 }

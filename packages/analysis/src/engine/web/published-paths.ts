@@ -2,9 +2,10 @@
 // isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
 // every request.
 
-import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import type { Doubt } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
+import { routeManifest } from '../../input/gateway-input.ts'
 import { vendorObjectsWithBackend, vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { decidingHop, unknownHop, verdictOf } from '../hop.ts'
@@ -55,10 +56,10 @@ export function findPublishedPaths(
   if (!isAllPorts && servicePort === undefined) return []
   const paths = rules
     .filter((rule) => isAllPorts || [servicePort?.port, servicePort?.name, servicePort?.targetPort].includes(rule.port))
-    .map((rule) => conclusivePath(rule, simulateRequest))
+    .map((rule) => conclusivePath(context, rule, simulateRequest))
   const actionPaths = listPublications(context.input)
     .filter((rule) => isAlbActionFor(context, rule, refOf(service, 'Service')))
-    .map((rule) => conclusivePath(rule, simulateRequest))
+    .map((rule) => conclusivePath(context, rule, simulateRequest))
   return [...paths, ...actionPaths, ...pathsOutsideRules(context, service, rules.length > 0)]
 }
 
@@ -67,9 +68,11 @@ export function findPublishedPaths(
  * request might reach the Service.
  */
 function conclusivePath(
-  { owner, service, sampleRequest }: Publication,
+  context: ExplainContext,
+  publication: Publication,
   simulateRequest: (question: Question) => FollowedPath,
 ): NetworkPath {
+  const { owner, service, sampleRequest } = publication
   const { hops, reachedBackends } = simulateRequest(sampleRequest)
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
   const path = {
@@ -81,8 +84,11 @@ function conclusivePath(
   const { verdict, stage, cause, needsLogin } = decidingHop(hops) ?? {}
   if (path.reachedBackends.length > 0 || verdict === 'unknown') return path
   // A sign-in loop stops only clients without a session.
-  if (needsLogin && verdictOf(simulateRequest({ ...sampleRequest, credentials: ['all'] }).hops) !== 'fails')
-    return unknownPath(`a client with credentials may get to ${printRef(service)} by ${sampleRequest.to}`, owner)
+  if (needsLogin && sampleRequest.credentials === undefined) {
+    const signedIn = { ...publication, sampleRequest: { ...sampleRequest, credentials: ['all'] } }
+    if (verdictOf(conclusivePath(context, signedIn, simulateRequest).hops) !== 'fails')
+      return unknownPath(`a client with credentials may get to ${printRef(service)} by ${sampleRequest.to}`, owner)
+  }
   // A failure before routing, or at the Service and its Pods, applies to every request.
   const failsBeforeRouting = !hops.some((hop) => hop.stage === 'route')
   const failsAtService = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
@@ -91,7 +97,8 @@ function conclusivePath(
   // (the field `spec.rules`), and a cause without a field, such as an nginx snippet.
   const hasSpecificField = cause !== undefined && !['', 'spec.rules'].includes(cause.field)
   const isOwnerOrSettings = (ref: ObjectRef): boolean =>
-    printRef(ref) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(ref.kind)
+    (printRef(ref) === printRef(owner) && !isOfOtherRule(context, publication, cause?.field ?? '')) ||
+    ['ConfigMap', 'Gateway'].includes(ref.kind)
   const failsByConfiguration = hasSpecificField && cause.object !== undefined && isOwnerOrSettings(cause.object)
   const failsForAll = failsBeforeRouting || failsAtService || failsByConfiguration
   if (verdict === 'fails' && failsForAll) return path
@@ -99,6 +106,16 @@ function conclusivePath(
     `${printRef(owner)} names ${printRef(service)}; ${sampleRequest.to} does not get there, but another request may`,
     owner,
   )
+}
+
+/** Reports whether a field belongs to another rule of the owner, and is its backend or has other filters. */
+function isOfOtherRule({ snapshot }: ExplainContext, { owner, field }: Publication, causeField: string): boolean {
+  const [rule] = /^spec\.rules\[\d+\](?:\.http\.paths\[\d+\])?/.exec(causeField) ?? []
+  if (field === undefined || rule === undefined || rule === field) return false
+  if (causeField.startsWith(`${rule}.backend`)) return true
+  const { rules = [] } = routeManifest(snapshot, owner)?.spec ?? {}
+  const [own, other] = [field, rule].map((path) => rules[Number(/\d+/.exec(path))]?.filters ?? [])
+  return !deepEqual(own, other)
 }
 
 /** Returns an `unknown` path for everything besides a rule that may send traffic to the Service. */
