@@ -163,13 +163,20 @@ describe('toIsolate, if an exact rule takes the sample request of a prefix rule,
   it.each([
     ['has a wrong port', withExactRule({}, toHome(81))],
     ['has a wrong port behind a sign-in loop', withExactRule(loop, toHome(81))],
+    ['has an invalid filter', withExactRule({ 'limit-rps': 'many' }, {}, (rule) => ({ ...rule, filters: [] }))],
     ['has a wrong port in an Ingress', [first({}), ofIngress]],
     ['alone has an allow list', withExactRule(list, toHome(80), (rule) => ({ ...rule, filters: [] }))],
   ])('is undecided if that rule %s', async (_, objects) => {
     await expect(isolate(objects)).rejects.toThrow(/another request may|with credentials may/)
   })
 
-  it('passes if both rules have the allow list', async () => {
-    await expect(isolate(withExactRule(list, toHome(80)))).resolves.toBeUndefined()
+  const [{ filters }] = routeWith('web', list).at(-1).spec.rules
+  const header = { type: 'RequestHeaderModifier', requestHeaderModifier: { set: [{ name: 'X-A', value: 'b' }] } }
+  const wrongPort = { backendRefs: [{ name: 'web', port: 81 }] }
+  it.each([
+    ['the allow list', withExactRule(list, { ...toHome(80), filters: [...filters, header] })],
+    ['the same wrong port', withExactRule({}, wrongPort, (rule) => ({ ...rule, ...wrongPort }))],
+  ])('passes if both rules have %s', async (_, objects) => {
+    await expect(isolate(objects)).resolves.toBeUndefined()
   })
 })

@@ -8,8 +8,8 @@ import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { routeManifest } from '../../input/gateway-input.ts'
 import { vendorObjectsWithBackend, vendorRoutesIn } from '../../input/vendor-objects.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { decidingHop, unknownHop, verdictOf } from '../hop.ts'
-import { nginxAnnotationPrefix } from '../ingress/ingress-rules.ts'
+import { decidingHop, type Hop, unknownHop, verdictOf } from '../hop.ts'
+import { listIngressPathRules, nginxAnnotationPrefix } from '../ingress/ingress-rules.ts'
 import type { Question } from '../read-question.ts'
 import { chosenEntryPoint } from '../service/chosen-entry-point.ts'
 import { type FollowedPath, listPublications, type Publication } from './publications.ts'
@@ -82,6 +82,11 @@ function conclusivePath(
   }
   // The deciding hop is the step that determines the verdict. Its `cause` names the responsible object and field.
   const { verdict, stage, cause, needsLogin } = decidingHop(hops) ?? {}
+  const inconclusive = unknownPath(
+    `${printRef(owner)} names ${printRef(service)}; ${sampleRequest.to} does not get there, but another request may`,
+    owner,
+  )
+  if (verdict === 'fails' && isOfOtherRule(context, publication, cause)) return inconclusive
   if (path.reachedBackends.length > 0 || verdict === 'unknown') return path
   // A sign-in loop stops only clients without a session.
   if (needsLogin && sampleRequest.credentials === undefined) {
@@ -97,25 +102,28 @@ function conclusivePath(
   // (the field `spec.rules`), and a cause without a field, such as an nginx snippet.
   const hasSpecificField = cause !== undefined && !['', 'spec.rules'].includes(cause.field)
   const isOwnerOrSettings = (ref: ObjectRef): boolean =>
-    (printRef(ref) === printRef(owner) && !isOfOtherRule(context, publication, cause?.field ?? '')) ||
-    ['ConfigMap', 'Gateway'].includes(ref.kind)
+    printRef(ref) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(ref.kind)
   const failsByConfiguration = hasSpecificField && cause.object !== undefined && isOwnerOrSettings(cause.object)
   const failsForAll = failsBeforeRouting || failsAtService || failsByConfiguration
   if (verdict === 'fails' && failsForAll) return path
-  return unknownPath(
-    `${printRef(owner)} names ${printRef(service)}; ${sampleRequest.to} does not get there, but another request may`,
-    owner,
-  )
+  return inconclusive
 }
 
-/** Reports whether a field belongs to another rule of the owner, and is its backend or has other filters. */
-function isOfOtherRule({ snapshot }: ExplainContext, { owner, field }: Publication, causeField: string): boolean {
-  const [rule] = /^spec\.rules\[\d+\](?:\.http\.paths\[\d+\])?/.exec(causeField) ?? []
-  if (field === undefined || rule === undefined || rule === field) return false
-  if (causeField.startsWith(`${rule}.backend`)) return true
-  const { rules = [] } = routeManifest(snapshot, owner)?.spec ?? {}
-  const [own, other] = [field, rule].map((path) => rules[Number(/\d+/.exec(path))]?.filters ?? [])
-  return !deepEqual(own, other)
+/** Reports whether a failure comes from another rule of the owner, which differs from this one in what fails. */
+function isOfOtherRule({ snapshot }: ExplainContext, { owner, field }: Publication, cause: Hop['cause']): boolean {
+  if (field === undefined || cause?.object === undefined || printRef(cause.object) !== printRef(owner)) return false
+  const [other] = /^spec\.rules\[\d+\](?:\.http\.paths\[\d+\])?/.exec(cause.field) ?? []
+  if (other === undefined || other === field) return false
+  const isBackend = cause.field.startsWith(`${other}.backend`)
+  const ingress = owner.kind === 'Ingress' ? snapshot.ingresses.get(owner.name, owner.namespace) : undefined
+  const contentOf = (path: string): unknown => {
+    if (ingress) return isBackend && listIngressPathRules([ingress]).find((one) => one.field === path)?.backend
+    const { backendRefs, filters = [] } = routeManifest(snapshot, owner)?.spec?.rules?.[Number(/\d+/.exec(path))] ?? {}
+    return isBackend
+      ? [backendRefs, filters]
+      : filters.filter(({ type = '' }) => /^(?:ExtensionRef|ExternalAuth)$/.test(type))
+  }
+  return !deepEqual(contentOf(field), contentOf(other))
 }
 
 /** Returns an `unknown` path for everything besides a rule that may send traffic to the Service. */
