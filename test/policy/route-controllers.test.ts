@@ -180,3 +180,22 @@ describe('toIsolate, if an exact rule takes the sample request of a prefix rule,
     await expect(isolate(objects)).resolves.toBeUndefined()
   })
 })
+
+it('toIsolate is undecided for a TLSRoute whose host has an Ingress with a sign-in loop', async () => {
+  const loop = { 'auth-url': 'https://login.example.org/check', 'auth-signin': 'https://web.test/start' }
+  const tls = { mode: 'Terminate', certificateRefs: [{ name: 'tls' }] }
+  const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'ca' }]
+  const gateway = object('gateway.networking.k8s.io/v1 Gateway', 'shop', 'edge', {
+    spec: {
+      gatewayClassName: 'kubewire',
+      listeners: [{ name: 'tls', port: 443, protocol: 'TLS', tls }],
+      tls: { frontend: { default: { validation: { caCertificateRefs } } } },
+    },
+  })
+  const rules = [{ backendRefs: [{ name: 'web', port: 80 }] }]
+  const tlsRoute = object('gateway.networking.k8s.io/v1 TLSRoute', 'shop', 'web', {
+    spec: { parentRefs: [{ name: 'edge' }], hostnames: ['web.test'], rules },
+  })
+  const cluster = loadCluster([first({}, ['--enable-gateway-api']), web, gateway, tlsRoute, ingressWith('web', loop)])
+  await expect(async () => assertThat(cluster).toIsolate('', 'svc/shop/web')).rejects.toThrow(/found unknown/)
+})

@@ -88,8 +88,8 @@ function conclusivePath(
   )
   if (verdict === 'fails' && isOfOtherRule(context, publication, cause)) return inconclusive
   if (path.reachedBackends.length > 0 || verdict === 'unknown') return path
-  // A sign-in loop stops only clients without a session.
-  if (needsLogin && sampleRequest.credentials === undefined) {
+  // A sign-in loop stops only clients without a session. A stream route has no `field`, and no request with credentials.
+  if (needsLogin && publication.field !== undefined && sampleRequest.credentials === undefined) {
     const signedIn = { ...publication, sampleRequest: { ...sampleRequest, credentials: ['all'] } }
     if (verdictOf(conclusivePath(context, signedIn, simulateRequest).hops) !== 'fails')
       return unknownPath(`a client with credentials may get to ${printRef(service)} by ${sampleRequest.to}`, owner)
