@@ -56,6 +56,8 @@ export const slowUnitTests = [
   'packages/analysis/src/diff/access/broken-connections.test.ts',
   'packages/analysis/src/diff/evaluate/simulated-paths.test.ts',
   'packages/analysis/src/diff/diff-all.test.ts',
+  'packages/analysis/src/diff/uncompared/fields-to-review.test.ts',
+  'packages/analysis/src/diff/uncompared/judged-fields.test.ts',
   'packages/analysis/src/diff/report/print-comment.test.ts',
   'packages/analysis/src/engine/gateway/gateway-checks.test.ts',
   'packages/analysis/src/engine/gateway/http-route-match.test.ts',

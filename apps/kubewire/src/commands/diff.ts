@@ -158,7 +158,7 @@ function acceptHints({ relativePath, oldEntries }: AcceptedFile, unmatchedEntryC
 function excludeHints({ outsideChanges }: DiffSides): readonly string[] {
   if (!outsideChanges?.edits?.some(({ path }) => path === '')) return []
   return [
-    'a file that nothing renders needs a review if its networking objects, Pod labels or ports change, since it may be deployed; if it never is, first merge its path under exclude of kubewire.yaml',
+    'a file that nothing renders needs a review if a field that can affect access changes, since it may be deployed; if it never is, first merge its path under exclude of kubewire.yaml',
   ]
 }
 

@@ -32,6 +32,7 @@ import { diffEffects, type EffectChange } from './report/effect.ts'
 import { diffSectionNames, type NetworkDiff } from './report/network-diff.ts'
 import { unrenderedOnlyIn } from './samples/workloads.ts'
 import { applicationSettingChanges } from './uncompared/application-settings.ts'
+import { describeUncertainCertificates } from './uncompared/certificates.ts'
 import { titledListLines } from './uncompared/changed-values.ts'
 import { cachedUncomparedChanges } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
@@ -142,6 +143,7 @@ function compareInputPair(
   const uncertainties = [
     ...describePossibleCuts(possibleCuts),
     ...unsimulated.mayAffectAccess,
+    ...describeUncertainCertificates(inputs),
     ...applications.mayAffectAccess,
     ...changedSelectors,
     ...connections.notCompared,

@@ -6,13 +6,15 @@
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
+import { nginxAnnotationPrefix } from '../engine/ingress/ingress-rules.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
-import { leafDigests } from '../input/digest.ts'
+import { fieldPath, leafDigests } from '../input/digest.ts'
 import { printObjectRef } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { differingPaths, matchesPathSuffix, type NamedDigests } from './uncompared/changed-values.ts'
+import { releaseLabels } from './uncompared/field-tables.ts'
 import { guardedDigests } from './uncompared/guarded-objects.ts'
-import { releaseFields, tuningAnnotations, workloadFields } from './uncompared/harmless-fields.ts'
+import { accessImpactByAnnotation } from './uncompared/unsimulated-values.ts'
 
 /**
  * A changed field, at `path` in the object or file `name`. `before` and `after` are digests, and are `undefined` on the
@@ -25,8 +27,15 @@ export interface EditedField {
   readonly after: string | undefined
 }
 
+// The edits that leave an accepted change valid, as patterns for `matchesPathSuffix`. Stored digests depend on them.
+const releaseFields = [...releaseLabels.map((key) => fieldPath('labels', key)), 'annotations.checksum/*']
+const workloadFields = ['spec.replicas', 'containers[*].image', 'initContainers[*].image', 'containers[*].resources.*']
+const tuningAnnotations = [...accessImpactByAnnotation].flatMap(([name, impact]) =>
+  impact === 'harmless' ? fieldPath('annotations', nginxAnnotationPrefix + name) : [],
+)
+
 /**
- * Returns the fields that differ, except for those in harmless-fields.ts and the paths that the user has chosen to
+ * Returns the fields that differ, except for those above and the paths that the user has chosen to
  * ignore (`before.harmlessValues`, such as `image.tag`). Which of these exceptions apply depends on the object's kind.
  */
 export function findEditedFields(before: Input, after: Input): readonly EditedField[] {

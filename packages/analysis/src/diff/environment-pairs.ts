@@ -10,6 +10,8 @@ import {
   printObjectRef,
 } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
+import { anyLabelScope } from './uncompared/field-scopes.ts'
+import { fieldsToReview } from './uncompared/fields-to-review.ts'
 import { comparableContentOf, describeChangedNames, type NamedContent } from './uncompared/not-modelled.ts'
 
 /** The additional comparisons that `diff` must run. */
@@ -93,16 +95,7 @@ function pairDirectories(oldDirectories: readonly Input[], newDirectories: reado
 function networkingFieldsOf(object: KubeObject): unknown {
   const template = podTemplateOf(object)
   if (template === undefined) return [comparableContentOf(object), object.metadata?.labels]
-  const { hostNetwork, dnsPolicy, dnsConfig, containers = [] } = template.spec ?? {}
-  const isScaledToZero = (object as { spec?: { replicas?: number } }).spec?.replicas === 0
-  return [
-    template.metadata?.labels,
-    hostNetwork,
-    dnsPolicy,
-    dnsConfig,
-    isScaledToZero,
-    containers.map(({ ports, args }) => [ports, args]),
-  ]
+  return [fieldsToReview(object, anyLabelScope), template.spec?.containers?.map(({ args }) => args)]
 }
 
 /**

@@ -40,7 +40,7 @@ export function leafDigests(value: unknown): { readonly [path: string]: string }
 }
 
 /** A key that contains a dot or a bracket is quoted, as in `labels["app.kubernetes.io/name"]`. */
-function fieldPath(parent: string, key: string): string {
+export function fieldPath(parent: string, key: string): string {
   if (!/^[^.[\]]+$/.test(key)) return `${parent}[${JSON.stringify(key)}]`
   return parent === '' ? key : `${parent}.${key}`
 }

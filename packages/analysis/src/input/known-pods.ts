@@ -87,7 +87,7 @@ function isWorkloadFromCluster({ kind, metadata }: KubeObject): boolean {
 }
 
 /** Returns the Pod template of a workload, Job or CronJob. For a Pod, returns the Pod itself. */
-function templateOf(object: KubeObject): Pod | undefined {
+export function templateOf(object: KubeObject): Pod | undefined {
   const { spec } = object as { readonly spec?: { template?: Pod; jobTemplate?: { spec?: { template?: Pod } } } }
   if (object.kind === 'Job') return spec?.template
   return object.kind === 'CronJob' ? spec?.jobTemplate?.spec?.template : podTemplateOf(object)

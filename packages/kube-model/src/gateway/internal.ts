@@ -16,5 +16,6 @@ export { checkReferenceGrant, findCaBundle, type ListenerRejection } from './ref
 export { buildRouteResolverContext, createResolverRejecting } from './resolve.ts'
 export { type AttachedRoute, type RouteResolverContext, resolveRoute } from './route.ts'
 export { isStreamListener, isStreamRouteKind, isTerminatingTlsListener, routeKinds } from './route-kinds.ts'
+export { specShapeByKind } from './schema.ts'
 export { findListenerRejections, withShadowedByGateway } from './shared-hosts.ts'
 export { policiesWithAncestors } from './tls-policies.ts'

@@ -19,7 +19,7 @@ import type { GatewayKind } from '../snapshot.ts'
  * For example, `{ 'name!': 'string', ports: ['integer', 8] }` describes an object with a required string `name` and an
  * optional list `ports` of at most 8 integers.
  */
-type Shape =
+export type Shape =
   'string' | 'integer' | 'boolean' | 'any' | RegExp | readonly [Shape, number] | { readonly [field: string]: Shape }
 
 const hostnamePattern = /^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
@@ -108,7 +108,7 @@ const streamRouteShape = {
   useDefaultGateways: 'any',
 } as const
 
-const specShapeByKind: { readonly [K in GatewayKind]: Shape } = {
+export const specShapeByKind: { readonly [K in GatewayKind]: Shape } = {
   GatewayClass: { 'controllerName!': 'string', description: 'string', parametersRef: referenceShape },
   Gateway: {
     'gatewayClassName!': 'string',

@@ -16,13 +16,13 @@ import { buildWitness, printFromArgument } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import { evaluatePoliciesAtBothEnds, policyDecidingObjects } from '../evaluate/policy-answers.ts'
 import type { WorkloadSides } from '../samples/pod-classes.ts'
+import { workloadSidesOf } from '../samples/predecessors.ts'
 import {
   chooseServiceClientPairs,
   otherNamespacesClient,
   resolveClientPeer,
   type ServiceClientPair,
 } from '../samples/service-pairs.ts'
-import { workloadIndexOf } from '../samples/workloads.ts'
 import { type AccessComparison, type AccessEntry, hasUnknownOutcome, type PolicyEntry } from './entry.ts'
 import { workloadPolicyEntries } from './workload-policies.ts'
 
@@ -63,7 +63,7 @@ export function servicePolicyEntries(
   inputs: readonly [Input, Input],
   maxPairs = 20_000,
 ): Omit<AccessComparison, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
-  const sides = [workloadIndexOf(inputs[0]), workloadIndexOf(inputs[1])] as const
+  const sides = workloadSidesOf(inputs)
   const { pairs, maxPairsPerChangedEnd } = chooseServiceClientPairs(sides[0], sides[1], maxPairs)
   const findings = pairs.flatMap((pair) => compareClientsToCallees(sides, pair))
   const groups = groupBy(

@@ -104,7 +104,7 @@ it.each([
     ...[{}, { 'no-auth-locations': '/a/' }].map((data) => [site(sso, {}, '/a Prefix web'), controllerSettings(data)]),
     'lostProtections',
   ],
-  ['TLS is added', site(), site({}, secured), ''],
+  ['TLS is added', site(), site({ 'cert-manager.io/issuer': 'ca' }, secured), ''],
   ['CORS allows every origin', cors('https://a.test'), cors('*'), 'lostProtections'],
   ['a body may be larger', site({ 'proxy-body-size': '1m' }), site({ 'proxy-body-size': '9m' }), ''],
   ['a path leads to the admin Service', site(), site({}, {}, '/ Prefix admin'), 'exposed'],

@@ -14,7 +14,7 @@ import { createPodPolicyEvaluator, policyDecidingObjects } from '../evaluate/pol
 import { uniqueByJsonKey } from '../samples/clients.ts'
 import type { WorkloadSides } from '../samples/pod-classes.ts'
 import { choosePolicyChecks, type PolicyChecks } from '../samples/policy-checks.ts'
-import { workloadIndexOf } from '../samples/workloads.ts'
+import { workloadSidesOf } from '../samples/predecessors.ts'
 import { type AccessEntry, hasUnknownOutcome, type PolicyEntry } from './entry.ts'
 
 /** A changed result for one connection to or from a workload. */
@@ -34,7 +34,7 @@ const newSideIndex = 1
  * the first connection that demonstrates the change.
  */
 export function workloadPolicyEntries(inputs: readonly [Input, Input]): readonly PolicyEntry[] {
-  const sides = [workloadIndexOf(inputs[0]), workloadIndexOf(inputs[1])] as const
+  const sides = workloadSidesOf(inputs)
   return choosePolicyChecks(sides).flatMap((checks) => workloadEntriesFor(inputs, sides, checks))
 }
 

@@ -2,7 +2,6 @@
 // result, the fields that changed, and a command to reproduce it.
 
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
-import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { annotations, type SimulatedRequest, settings } from '@kubewire/nginx-gen'
 import { type Client, isPrivateAddress, rangesContain, samplePrivateAddresses } from '../../engine/clients/client.ts'
@@ -14,6 +13,8 @@ import type { AccessAnswer } from '../evaluate/answer.ts'
 import type { Witness } from '../report/effect.ts'
 import { differingObjects, objectsByName } from '../samples/workloads.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
+import { anyLabelScope } from '../uncompared/field-scopes.ts'
+import { fieldsToReview, isWorkloadKind } from '../uncompared/fields-to-review.ts'
 import { describeRangeChanges } from './range-changes.ts'
 
 /**
@@ -134,13 +135,7 @@ const harmlessNames = new Set([
 
 /** Returns the fields of an object that can affect access, that is, which clients can reach which backends. */
 function accessRelatedFields(object: KubeObject & { readonly spec?: unknown; readonly data?: object }): unknown {
-  const template = podTemplateOf(object)
-  if (template !== undefined) {
-    const { hostNetwork, dnsPolicy, dnsConfig, containers = [] } = template.spec ?? {}
-    const spec = { hostNetwork, dnsPolicy, dnsConfig, containers: containers.map(({ ports }) => ({ ports })) }
-    const pod = { metadata: { labels: template.metadata?.labels }, spec }
-    return object.kind === 'Pod' ? pod : { spec: { template: pod } }
-  }
+  if (isWorkloadKind(object.kind)) return fieldsToReview(object, anyLabelScope)
   // `harmlessNames` has annotation names without a prefix such as `nginx.ingress.kubernetes.io/`.
   const withoutHarmless = (values: object = {}): object =>
     Object.fromEntries(Object.entries(values).filter(([key]) => !harmlessNames.has(key.replace(/^nginx\..*\//, ''))))

@@ -10,14 +10,12 @@ const reasonByTitle = new Map([
     'settings of proxies and network plugins that differ',
     'Kubewire does not evaluate the settings of this proxy or network plugin',
   ],
-  [
-    'labels that other policies may select by that differ',
-    'A policy that Kubewire does not evaluate may select by this label',
-  ],
+  ['fields that are not evaluated that differ', 'Kubewire does not evaluate this field'],
   [
     'objects that charts render for other APIs that differ',
     'A chart renders this only if the cluster serves an API that no other object uses',
   ],
+  ['certificates that the files do not provide', 'Nothing in the files provides a certificate for one of its hosts'],
   ['annotations that other controllers act on that differ', 'Another controller acts on this annotation'],
   ['objects with several definitions that differ', 'The files define this more than once'],
   ['changed files that nothing renders', 'No environment renders this'],

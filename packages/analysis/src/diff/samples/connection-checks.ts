@@ -20,6 +20,7 @@ import { followPublishedHost, listPublications, type Publication } from '../../e
 import type { Input } from '../../input/input.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'
 import { uniqueByJsonKey } from './clients.ts'
+import { workloadSidesOf } from './predecessors.ts'
 import { differingObjects, objectsByName, workloadIndexOf } from './workloads.ts'
 
 /** A connection that exists on both sides, with a function that follows it on one side. */
@@ -243,8 +244,9 @@ function endpointPlans(context: ExplainContext, ref: ObjectRef, port: number, pr
  * use the cluster DNS.
  */
 function dnsChecks([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
-  return [...workloadIndexOf(after).podsByWorkload].flatMap(([subject, newPod]) => {
-    const oldPod = workloadIndexOf(before).podsByWorkload.get(subject)
+  const [oldIndex, newIndex] = workloadSidesOf([before, after])
+  return [...newIndex.podsByWorkload].flatMap(([subject, newPod]) => {
+    const oldPod = oldIndex.podsByWorkload.get(subject)
     if (oldPod === undefined) return []
     const follow = (context: ExplainContext): readonly Hop[] => {
       const pod = context.input.objects === before.objects ? oldPod : newPod

@@ -6,6 +6,7 @@ import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { createExplainContext, type ExplainContext } from '../../engine/explain-context.ts'
 import { buildCallees, type Callee, indexClientPods } from '../../engine/policy/connections.ts'
+import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
@@ -43,10 +44,18 @@ export function workloadPortsOf({
 
 /**
  * Returns the objects of an input, keyed by `Kind namespace/name`. If an object is defined several times, the last
- * definition is used.
+ * definition is used. An object of another API that has the key of an analysed one gets its apiVersion appended.
  */
 export const objectsByName: (input: Input) => ReadonlyMap<string, KubeObject> = memoizeByIdentity(
-  ({ objects }: Input) => new Map(objects.map((one) => [printObjectRef(one), one])),
+  ({ objects }: Input) => {
+    const analysed = new Map(objects.filter(isAnalysedKind).map((one) => [printObjectRef(one), one]))
+    const keyOf = (one: KubeObject, name = printObjectRef(one)): string =>
+      analysed.has(name) ? `${name} of ${one.apiVersion}` : name
+    return new Map([
+      ...analysed,
+      ...objects.flatMap((one) => (isAnalysedKind(one) ? [] : [[keyOf(one), one] as const])),
+    ])
+  },
 )
 
 const changedBetween = memoizeByIdentity((before: Input) =>

@@ -8,6 +8,7 @@ import { podTemplateOf, withApiDefaults } from '@kubewire/kube-model/infer'
 import { digestOf, leafDigests, parseYamlOrKeepText } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
+import { predecessorsOf } from '../samples/predecessors.ts'
 import {
   type ChangedValues,
   compareDigests,
@@ -42,15 +43,16 @@ export function applicationSettingChanges(
     // A ConfigMap that configures a proxy or network plugin is reported separately, by uncompared.ts.
     return [oldMap, newMap].some(configuresProxy) ? [] : { name, oldMap, newMap }
   })
+  const workloads = pairWorkloads(before, after)
   // A `NamedDigests` is an object's name, with a digest of each of its values by path.
   const oldSettings = [
     ...changedConfigMaps.map(({ name, oldMap }): NamedDigests => [name, configMapAccessDigests(oldMap)]),
-    ...settingsOfWorkloadsInBoth(before, after),
+    ...workloads.map(({ name, before }): NamedDigests => [name, containerAccessDigests(before)]),
     ...passwordFilesOfSecretsInBoth(before, after),
   ]
   const newSettings = [
     ...changedConfigMaps.map(({ name, newMap }): NamedDigests => [name, configMapAccessDigests(newMap)]),
-    ...settingsOfWorkloadsInBoth(after, before),
+    ...workloads.map(({ name, after }): NamedDigests => [name, containerAccessDigests(after)]),
     ...passwordFilesOfSecretsInBoth(after, before),
   ]
   const { mayAffectAccess } = compareDigests(oldSettings, newSettings, before.harmlessValues)
@@ -85,13 +87,18 @@ function passwordFilesOfSecretsInBoth(input: Input, other: Input): readonly Name
     })
 }
 
-/** Returns the access-related container settings of each workload that `other` also contains. */
-function settingsOfWorkloadsInBoth({ objects }: Input, other: Input): readonly NamedDigests[] {
-  const isWorkload = (object: KubeObject): boolean => podTemplateOf(object) !== undefined
-  const namesInOtherInput = new Set(other.objects.filter(isWorkload).map(printObjectRef))
-  return [...groupBy(objects.filter(isWorkload), printObjectRef)]
-    .filter(([name]) => namesInOtherInput.has(name))
-    .map(([name, definitions]) => [name, containerAccessDigests(definitions)])
+/** Returns the old and the new definitions of each workload that both sides have, or that has a predecessor. */
+function pairWorkloads(
+  before: Input,
+  after: Input,
+): readonly { readonly name: string; readonly before: readonly KubeObject[]; readonly after: readonly KubeObject[] }[] {
+  const byName = ({ objects }: Input): ReadonlyMap<string, readonly KubeObject[]> =>
+    groupBy(objects.filter(podTemplateOf), printObjectRef)
+  const oldByName = byName(before)
+  return [...byName(after)].flatMap(([name, definitions]) => {
+    const old = oldByName.get(name) ?? oldByName.get(predecessorsOf(before)(after).get(name) ?? '')
+    return old ? { name, before: old, after: definitions } : []
+  })
 }
 
 /**

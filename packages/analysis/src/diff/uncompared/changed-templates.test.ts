@@ -113,3 +113,88 @@ it('passes an unread file whose kind is not a string', () => {
   const added = [{ id: 'a.yaml', text: 'kind: {toString: 1}\n', hasOutput: false }]
   expect(classifyChangedTemplates([], added).harmless).toEqual(['a.yaml'])
 })
+
+const template = `{{- if .Values.enabled }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ include "name" . }}
+  labels:
+    team: sales
+{{ include "labels" . | indent 4 }}
+spec:
+  jobTemplate:
+    spec:
+      template:
+        metadata:
+          labels:
+{{ include "podLabels" . | indent 12 }}
+          annotations:
+            checksum/config: {{ .Values.config | sha256sum }}
+        spec:
+          {{- if .Values.host }}
+          hostNetwork: true
+          {{- else }}
+          dnsPolicy: Default
+          {{- end }}
+          {{- with .Values.nodeSelector }}
+          nodeSelector:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          containers:
+          - name: main
+            image: {{ .Values.image }}
+            command:
+            - sh
+            - |
+              hostNetwork: script
+            ports:
+            - containerPort: {{ .Values.port }} # the listener
+{{- end }}
+`
+
+it.each([
+  ['team: sales', 'team: support', false],
+  ['"labels"', '"otherLabels"', false],
+  ['.Values.enabled', '.Values.cleanup.enabled', false],
+  ['.Values.config', '.Values.settings', false],
+  ['.Values.nodeSelector', '.Values.nodes', false],
+  ['.Values.image', '.Values.cleanup.image', false],
+  ['hostNetwork: script', 'hostNetwork: other', false],
+  ['the listener', 'the port', false],
+  ['"podLabels"', '"otherLabels"', true],
+  ['.Values.host', '.Values.enabled', true],
+  ['          {{- else }}\n', '', true],
+  ['.Values.port', '.Values.otherPort', true],
+  ['          containers:', '          {{- include "more" . | nindent 10 }}\n$&', true],
+])('in a template that is turned off, changing %j to %j may matter: %s', (from, to, matters) => {
+  const variants = [template, template.replaceAll('\n', '\r\n'), `kind: ServiceAccount\n---\n${template}`]
+  for (const text of variants) {
+    const [before, after] = [text, text.replace(new RegExp(from.replace('\n', '\r?\n')), to)].map((one) => [
+      { id: 'templates/a.yaml', text: one, hasOutput: false },
+    ])
+    expect(classifyChangedTemplates(before, after)[matters ? 'mayAffectAccess' : 'harmless']).toHaveLength(1)
+  }
+})
+
+it.each([
+  ['a container without ports comes first', '        - image: web', '        - name: side\n$&', false],
+  ['the last replica goes', 'replicas: 2', 'replicas: 0', true],
+  ['its API version is a removed one', 'apps/v1', 'extensions/v1beta1', true],
+  ['it moves to another namespace', 'namespace: shop', 'namespace: blog', true],
+])('an unread workload may matter if %s', (_, from, to, matters) => {
+  const [before, after] = [deployment, deployment.replace(from, to)].map((text) => [
+    { id: 'a.yaml', text, hasOutput: false },
+  ])
+  expect(classifyChangedTemplates(before, after)[matters ? 'mayAffectAccess' : 'harmless']).toEqual(['a.yaml'])
+})
+
+it.each(['web.yaml', 'templates/web.yaml'])('names the edited field of an unread %s', (id) => {
+  const edited = texts[id]
+    .replace('      containers:', '      hostNetwork: true\n$&')
+    .replace('image: web', 'image: new')
+  const [before, after] = [texts[id], edited].map((text) => [{ id, text, hasOutput: false }])
+  expect(classifyChangedTemplates(before, after).editedFields).toEqual([
+    `${id} (changed) [spec.template.spec.hostNetwork]`,
+  ])
+})

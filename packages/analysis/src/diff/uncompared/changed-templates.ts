@@ -7,7 +7,7 @@
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
-import type { ChangedValues } from './changed-values.ts'
+import { type ChangedValues, differingPaths, printPaths } from './changed-values.ts'
 import { deployedFieldsOf, isKustomizationFile } from './deployed-fields.ts'
 import { proxyDirectivePattern, proxyNamePattern } from './known-proxies.ts'
 
@@ -40,34 +40,35 @@ function unmodelledKind(text: string): string | undefined {
 /**
  * Classifies the changed templates that have no output in `after` or, if they were removed, in `before`. The result's
  * `mayAffectAccess` lists the IDs of those whose change may affect networking, and `harmless` lists the rest. Templates
- * are compared as a whole, so `suggestedHarmlessPaths` is always empty.
+ * are compared as a whole, so `suggestedHarmlessPaths` is always empty. `editedFields` names what changed in them.
  */
 export function classifyChangedTemplates(
   before: Input['templates'] = [],
   after: Input['templates'] = [],
-): ChangedValues {
+): ChangedValues & { readonly editedFields: readonly string[] } {
   const [oldById, newById] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
   const textOf = createTemplateTextLookup(after)
   const result = { mayAffectAccess: [] as string[], harmless: [] as string[], suggestedHarmlessPaths: [] }
+  const editedFields: string[] = []
   // `renderings` are those of `after`, unless the template was removed.
   for (const [id, renderings] of new Map([...oldById, ...newById])) {
     const [oldText, newText] = [textOf(oldById.get(id)?.[0]), textOf(newById.get(id)?.[0])]
     if (oldText === newText || renderings.some(({ hasOutput }) => hasOutput)) continue
-    if (mayAffectNetworking(id, oldText, newText)) result.mayAffectAccess.push(id)
-    else result.harmless.push(id)
+    const [oldFields = {}, newFields = {}] = [oldText, newText].map((text) =>
+      deployedFieldsOf(id, withoutHelmComments(id, text)),
+    )
+    const isEdited = significantText(id, oldText) !== significantText(id, newText)
+    const mayAffectAccess =
+      isEdited && (!deepEqual(oldFields, newFields) || hasNetworking(id, `${oldText}\n---\n${newText}`))
+    result[mayAffectAccess ? 'mayAffectAccess' : 'harmless'].push(id)
+    const paths = mayAffectAccess && oldText && newText ? differingPaths(oldFields, newFields).filter(Boolean) : []
+    if (paths.length > 0) editedFields.push(`${id} (changed) [${printPaths(paths)}]`)
   }
-  return result
+  return { ...result, editedFields }
 }
 
-/**
- * Reports whether a template contains networking objects or a proxy's configuration, and changed in more than comments,
- * blank lines and images. So does a change of what a kustomization deploys, or of a workload's Pod labels or ports.
- */
-function mayAffectNetworking(id: string, oldText: string | undefined, newText: string | undefined): boolean {
-  if (significantText(id, oldText) === significantText(id, newText)) return false
-  const [oldFields, newFields] = [oldText, newText].map((text) => deployedFieldsOf(id, withoutHelmComments(id, text)))
-  if (!deepEqual(oldFields, newFields)) return true
-  const bothTexts = `${oldText}\n---\n${newText}`
+/** Reports whether the old and the new text of a template contain networking objects or a proxy's configuration. */
+function hasNetworking(id: string, bothTexts: string): boolean {
   // A YAML file that is named after a proxy and is not a manifest, such as its configuration or chart values.
   const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(bothTexts)
   return isProxyFile || networkingKindsIn(bothTexts).length > 0

@@ -75,7 +75,7 @@ function withWildcardIndexes(paths: readonly string[]): readonly string[] {
   return [...new Set(paths.filter(Boolean).map((path) => path.replaceAll(/\[\d+\]/g, '[*]')))]
 }
 
-function printPaths(paths: readonly string[]): string {
+export function printPaths(paths: readonly string[]): string {
   const omitted = paths.length - maxPaths
   return paths.slice(0, maxPaths).join(', ') + (omitted > 0 ? ` and ${omitted} more` : '')
 }

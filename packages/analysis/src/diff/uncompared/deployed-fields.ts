@@ -1,36 +1,44 @@
-// Picks the fields of an unread file that decide which objects a kustomization deploys, and which connections the Pods
-// of a workload get.
+// Picks the fields of an unread file or template whose edits need review: those that decide what a kustomization deploys,
+// and those that `fieldsToReview` returns for its objects.
 
-import { workloadKinds } from '@kubewire/kube-model/infer'
+import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
-import { digestOf } from '../../input/digest.ts'
+import { digestOf, leafDigests } from '../../input/digest.ts'
 import { valuesAt } from '../../input/values-at.ts'
+import type { DigestsByPath } from './changed-values.ts'
+import { unreadScope } from './field-scopes.ts'
+import { releaseLabels } from './field-tables.ts'
+import { fieldsToReview } from './fields-to-review.ts'
+import { templateLinesToReview } from './template-lines.ts'
 
 const kustomizationFields = [
   ...['resources', 'bases', 'components', 'helmCharts', 'patches.path', 'patchesJson6902.path'],
   ...['namespace', 'namePrefix', 'nameSuffix'],
 ]
-const workloadKind = new RegExp(`^kind: *["']?(?:${[...workloadKinds, 'Job', 'CronJob', 'Pod'].join('|')})\\b`, 'm')
-/** The lines of a template's `labels` or `ports`. */
-const labelsOrPortsBlock = /^( *)(?:labels|ports):.*(?:\n\1[ -].*)*/gm
-/** These labels change with every release. */
-const releaseLabel = /^ *(?:app\.kubernetes\.io\/version|helm\.sh\/chart)\b/
 
 export const isKustomizationFile = (id: string): boolean => /(?:^|\/)kustomization\.ya?ml$/.test(id)
 
-/** Returns a digest of each such field, in an order that does not depend on the file's. */
-export function deployedFieldsOf(id: string, text = ''): readonly string[] {
-  const fields = decodeDocuments(text).flatMap((document): readonly unknown[] => {
-    if (!('value' in document)) return []
-    const { value } = document
-    if (isKustomizationFile(id)) return fieldsOfKustomization(value)
-    return [value, ...valuesAt(value, 'items')].flatMap(fieldsOfWorkload)
-  })
-  // A template is not valid YAML, or not the YAML that it renders.
-  const blocks =
-    text.includes('{{') && fields.length === 0 && workloadKind.test(text) ? text.match(labelsOrPortsBlock) : []
-  const lines = (blocks ?? []).flatMap((block) => block.split('\n').filter((line) => !releaseLabel.test(line)))
-  return [...fields, ...lines].map(digestOf).sort()
+/** A field's path without list indexes, and its value. The empty path stands for a whole object or kustomization. */
+type Field = readonly [path: string, value: unknown]
+
+/** Returns a digest of the values of each such field, which does not depend on their order in the file. */
+export function deployedFieldsOf(id: string, text = ''): DigestsByPath {
+  const valuesIn = (part: string): readonly unknown[] =>
+    decodeDocuments(part).flatMap((document) => ('value' in document ? [document.value] : []))
+  const fieldsOfDocument = (part: string): readonly Field[] => {
+    // A template is not valid YAML, or not the YAML that it renders.
+    const values = part.includes('{{') && /^kind: *(?!["']?List\b)/m.test(part) ? [] : valuesIn(part)
+    return values.length === 0
+      ? templateLinesToReview(part)
+      : [...values, ...valuesAt(values, 'items')].flatMap(fieldsOfObject)
+  }
+  const fields = isKustomizationFile(id)
+    ? valuesIn(text)
+        .flatMap(fieldsOfKustomization)
+        .map((value): Field => ['', value])
+    : text.split(/^---(?= |\r?$)/m).flatMap(fieldsOfDocument)
+  const byPath = [...groupBy(fields, ([path]) => path)]
+  return Object.fromEntries(byPath.map(([path, all]) => [path, digestOf(all.map(digestOf).sort())]))
 }
 
 function fieldsOfKustomization(kustomization: unknown): readonly unknown[] {
@@ -45,19 +53,28 @@ function fieldsOfKustomization(kustomization: unknown): readonly unknown[] {
   ]
 }
 
-function fieldsOfWorkload(object: unknown): readonly unknown[] {
-  const [kind] = valuesAt(object, 'kind')
-  if (typeof kind !== 'string' || !workloadKind.test(`kind: ${kind}`)) return []
-  const pods =
-    kind === 'Pod' ? [object] : valuesAt(object, `spec.${kind === 'CronJob' ? 'jobTemplate.spec.' : ''}template`)
-  const namespace = valuesAt(object, 'metadata.namespace')
-  const labels = valuesAt(pods, 'metadata.labels').flatMap(selectableEntries).sort()
-  const ports = ['containers', 'initContainers'].flatMap((key) => valuesAt(pods, `spec.${key}.ports`)).map(digestOf)
-  return labels.length + ports.length === 0 ? [] : [[namespace, labels, ports.sort()]]
+function fieldsOfObject(value: unknown): readonly Field[] {
+  const [apiVersion = '', kind] = ['apiVersion', 'kind'].map((key) => valuesAt(value, key)[0])
+  if (typeof apiVersion !== 'string' || typeof kind !== 'string') return []
+  const object: KubeObject = Object.assign({}, value, { apiVersion, kind })
+  const fields = fieldsToReview(object, unreadScope)
+  const place = valuesAt(value, kind === 'Namespace' ? 'metadata.name' : 'metadata.namespace')
+  const leaves = Object.entries(leafDigests(fields)).map(
+    ([path, digest]): Field => [path.replaceAll(/\[\d+\]/g, '[*]'), digest],
+  )
+  return leaves.length === 0 ? [] : [['', [place, withSortedLists(fields)]], ...leaves]
+}
+
+/** A new container without ports, or another order of the ports, is no edit. */
+function withSortedLists(value: unknown): unknown {
+  if (Array.isArray(value))
+    return value.flatMap((item) => (item === undefined ? [] : digestOf(withSortedLists(item)))).sort()
+  if (typeof value !== 'object' || value === null) return value
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, withSortedLists(inner)]))
 }
 
 function selectableEntries(labels: unknown): readonly string[] {
   return Object.entries(labels ?? {}).flatMap(([key, value]) =>
-    releaseLabel.test(key) ? [] : `${key}=${JSON.stringify(value)}`,
+    releaseLabels.includes(key) ? [] : `${key}=${JSON.stringify(value)}`,
   )
 }

@@ -25,7 +25,7 @@ export function looksLikeAccessControl(path: string): boolean {
  * keep a path from being suggested as harmless. `(?<!pull)polic` matches `networkPolicy`, but not `imagePullPolicy`.
  */
 const weakAccessWords =
-  /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i
+  /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|apiVersion|\b(?:ports?|http\.paths)\b/i
 
 /**
  * Reports whether the path of a value, such as `image.tag`, may be suggested as harmless: it names no setting that

@@ -28,7 +28,7 @@ export function toWholeContentDigest([name, content]: NamedContent): NamedDigest
 }
 
 /** Returns an object without its `apiVersion`, status and metadata, but with the annotations that affect traffic. */
-export function comparableContentOf(object: KubeObject): unknown {
+export function comparableContentOf(object: KubeObject): object {
   const {
     metadata: _metadata,
     apiVersion: _version,

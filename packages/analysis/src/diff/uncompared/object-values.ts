@@ -7,8 +7,9 @@ import { isAnalysedKind } from '../../input/api-versions.ts'
 import { digestOf } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { vendorAnnotations } from '../../input/vendor-annotations.ts'
+import { trafficAnnotations } from '../../input/vendor-annotations.ts'
 import { type ChangedValues, compareDigests, type DigestsByPath, type NamedDigests } from './changed-values.ts'
+import { accessImpactByAnnotation } from './unsimulated-values.ts'
 
 /**
  * An object and the values to compare. Each key is a field path or annotation name, which a user can list under
@@ -59,7 +60,8 @@ function onlyIn(side: readonly ObjectValues[], otherSide: readonly ObjectValues[
 function renameDetectionKey({ object, values }: ObjectValues): string {
   const { rules, hostnames, selector } = (object as { spec?: Record<string, unknown> }).spec ?? {}
   const hosts = object.kind === 'Ingress' && Array.isArray(rules) ? rules.map((rule) => rule?.host) : hostnames
-  return digestOf([object.kind, object.metadata?.namespace, hosts, selector, values])
+  const { name, namespace } = object.metadata ?? {}
+  return digestOf([object.kind, object.kind === 'Namespace' ? name : namespace, hosts, selector, values])
 }
 
 function digestValues(values: ObjectValues['values']): DigestsByPath {
@@ -71,27 +73,31 @@ function digestValues(values: ObjectValues['values']): DigestsByPath {
 const tuningAnnotationPattern =
   /timeouts?(?:-\w+)?$|health-?check|health-probe|threshold-count$|success-codes$|body-size$|buffer|affinity|sticky|[/-]tags$|target-type$|cross-zone|connection-draining|access-log|\/load-balance$|\/description$/
 
+/** Reports whether an object is a Service, Ingress, Gateway or route. A Knative Service, for example, is not. */
+export function carriesTraffic(object: KubeObject): boolean {
+  return /^(?:Service|Ingress|Gateway|\w+Route)$/.test(object.kind ?? '') && isAnalysedKind(object)
+}
+
+const isOfIngressNginx = ({ kind }: KubeObject, key: string): boolean =>
+  kind === 'Ingress' && key.startsWith(nginxAnnotationPrefix)
+
+/** Reports whether an annotation only tunes how an admitted client is served. */
+export function isTuningAnnotation(object: KubeObject, key: string): boolean {
+  if (isOfIngressNginx(object, key))
+    return accessImpactByAnnotation.get(key.slice(nginxAnnotationPrefix.length)) === 'harmless'
+  return tuningAnnotationPattern.test(key) && !/auth|^external-dns\./.test(key)
+}
+
 /** Compares the annotations of Services, Ingresses, Gateways and routes that a controller may act on. */
 export function vendorAnnotationChanges(before: Input, after: Input): ChangedValues {
   const valuesOf = ({ objects }: Input): readonly ObjectValues[] =>
-    objects
-      // `isAnalysedKind` checks the API group, which excludes unrelated kinds of the same name, such as a Knative
-      // Service.
-      .filter((object) => /^(?:Service|Ingress|Gateway|\w+Route)$/.test(object.kind ?? '') && isAnalysedKind(object))
-      .map((object) => ({ object, values: comparedVendorAnnotations(object) }))
+    objects.filter(carriesTraffic).map((object) => ({ object, values: comparedVendorAnnotations(object) }))
   return compareObjectValues(valuesOf(before), valuesOf(after), before.harmlessValues)
 }
 
-/**
- * Returns the annotations to compare. ingress-nginx's annotations on an Ingress are skipped, because they are
- * simulated. Those that match `tuningAnnotationPattern` are skipped too, unless they contain `auth` or belong to
- * external-dns.
- */
+/** Returns the annotations to compare. An Ingress's class and ingress-nginx's annotations are simulated instead. */
 export function comparedVendorAnnotations(object: KubeObject): ObjectValues['values'] {
-  const { annotations = {} } = object.metadata ?? {}
-  const isSimulated = (key: string): boolean => object.kind === 'Ingress' && key.startsWith(nginxAnnotationPrefix)
-  const isHarmless = (key: string): boolean => tuningAnnotationPattern.test(key) && !/auth/.test(key)
-  const vendorKeys = vendorAnnotations(object).filter((key) => !isSimulated(key) && !isHarmless(key))
-  const externalDnsKeys = Object.keys(annotations).filter((key) => key.startsWith('external-dns.'))
-  return Object.fromEntries([...vendorKeys, ...externalDnsKeys].map((key) => [key, annotations[key]]))
+  const isCompared = (key: string): boolean =>
+    key !== 'kubernetes.io/ingress.class' && !isOfIngressNginx(object, key) && !isTuningAnnotation(object, key)
+  return Object.fromEntries(Object.entries(trafficAnnotations(object)).filter(([key]) => isCompared(key)))
 }

@@ -2,10 +2,14 @@
 // input. A change to any other object may go unnoticed, so unsimulated.ts compares its settings as written.
 
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
-import type { Gateway, GatewayRoute } from '@kubewire/kube-model/gateway'
+import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { listIngressPathRules, nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
+import { placeholderPattern } from '../../input/repository-files.ts'
+import { settingRefsOf } from '../../input/settings-references.ts'
+import { valuesAt } from '../../input/values-at.ts'
+import { isAccessControlKey } from '../../input/vendor-annotations.ts'
 import { unservedObjects, unsimulatedIngresses } from '../evaluate/served-objects.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import { differingObjects, objectsByName } from '../samples/workloads.ts'
@@ -21,7 +25,9 @@ export interface RequestCoverage {
   isOnBothSides(object: KubeObject): boolean
   /** Reports whether, on either side, the object is not simulated or has a rule that no request matched. */
   isUntested(object: KubeObject): boolean
-  /** Reports whether an HTTPRoute, a GRPCRoute or a changed Ingress has a rule that no request matched. */
+  /** Reports whether no request may get through the object or its Gateway, as with an unknown variable in its list. */
+  isClosed(object: KubeObject): boolean
+  /** Reports whether the object is closed, or is a route or a changed Ingress with a rule that no request matched. */
   hasUnreachedRule(object: KubeObject): boolean
   /**
    * Reports whether both sides have this Gateway and neither has a route for it. Its routes are then presumably defined
@@ -38,24 +44,45 @@ export function buildRequestCoverage(
   const inputs = [sides[0].input, sides[1].input] as const
   const changed = differingObjects(inputs)
   const unreached = new Set(inputs.flatMap((input) => objectsWithUnreachedRules(input, reachedRuleIds, changed)))
-  // The objects that a simulated controller rejects, and the Ingresses of other controllers.
-  const notSimulated = new Set(
-    sides.flatMap((side) => [...unservedObjects(side), ...unsimulatedIngresses(side).map(nameOf)]),
+  const unserved = new Set(sides.flatMap(listUnservedObjects))
+  const notSimulated = new Set([...unserved, ...sides.flatMap(unsimulatedIngresses).map(nameOf)])
+  const behindUnserved = new Set(
+    inputs
+      .flatMap(({ snapshot }) => gatewayRoutesOf(snapshot))
+      .filter((route) => parentGatewayKeys(route).some((key) => unserved.has(`Gateway ${key}`)))
+      .map(nameOf),
   )
   const gatewaysWithRoutes = new Set(
     inputs.flatMap(({ snapshot }) => gatewayRoutesOf(snapshot).flatMap(parentGatewayKeys)),
   )
   const isOnBothSides = (object: KubeObject): boolean =>
     inputs.every((input) => objectsByName(input).has(nameOf(object)))
+  const isClosed = (object: KubeObject): boolean => unserved.has(nameOf(object)) || behindUnserved.has(nameOf(object))
   return {
     isOnBothSides,
     hasRoutesElsewhere: (gateway) => isOnBothSides(gateway) && !gatewaysWithRoutes.has(keyOf(gateway)),
     isUntested: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
-    hasUnreachedRule: (object) => unreached.has(nameOf(object)),
+    isClosed,
+    hasUnreachedRule: (object) => unreached.has(nameOf(object)) || isClosed(object),
   }
 }
 
 const nameOf = (object: KubeObject): string => printRef(refOf(object))
+
+/** Adds the Ingresses and Gateways of any controller that have an unknown variable in a list or login. */
+function listUnservedObjects(side: DiffSide): readonly string[] {
+  const snapshot: GatewaySnapshot = side.input.snapshot
+  const hasUnknownProtection = (object: KubeObject): boolean =>
+    [
+      ...valuesAt(object, 'metadata.annotations'),
+      ...valuesAt(object, 'spec.infrastructure.annotations'),
+      ...settingRefsOf(object).map(({ name, namespace }) => snapshot.configMaps.get(name, namespace)?.data),
+    ]
+      .flatMap((settings) => Object.entries(settings ?? {}))
+      .some(([key, value]) => isAccessControlKey(key) && placeholderPattern.test(String(value)))
+  const candidates = [...unsimulatedIngresses(side), ...(snapshot.gateways ?? [])]
+  return [...unservedObjects(side), ...candidates.filter(hasUnknownProtection).map(nameOf)]
+}
 
 function parentGatewayKeys({ metadata, spec }: GatewayRoute): readonly string[] {
   return (spec?.parentRefs ?? []).map(({ name, namespace = metadata?.namespace }) => `${namespace}/${name}`)

@@ -6,18 +6,16 @@
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { leafDigests } from '../../input/digest.ts'
-import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { classifyChangedTemplates } from './changed-templates.ts'
 import { type ChangedValues, compareDigests, type NamedDigests, titledListLines } from './changed-values.ts'
+import { buildFieldScope } from './field-scopes.ts'
 import { guardedDigests } from './guarded-objects.ts'
 import { proxySettings } from './known-proxies.ts'
-import { comparableContentOf, toWholeContentDigest } from './not-modelled.ts'
+import { toWholeContentDigest } from './not-modelled.ts'
 import { vendorAnnotationChanges } from './object-values.ts'
 import { nameWithoutVersion } from './remote-bases.ts'
-import { labelsUsedBySelectors } from './selected-labels.ts'
+import { compareUnjudgedFields, otherApiChanges, uncheckedNames } from './unjudged-fields.ts'
 
 /**
  * The parts of an input that are compared as text and not simulated, keyed by their title in the report. Each function
@@ -27,12 +25,6 @@ import { labelsUsedBySelectors } from './selected-labels.ts'
 const digestCollectorsByTitle: {
   readonly [title: string]: (input: Input, allObjects: readonly KubeObject[]) => readonly NamedDigests[]
 } = {
-  'objects of other APIs': ({ objects }) =>
-    objects.filter(hasUnsimulatedEffect).map((one) => {
-      // Another product's networking resource, such as an Istio policy, has no value that is suggested as harmless.
-      const decidesAccess = isVendorNetworking(one)
-      return [printObjectRef(one), leafDigests(comparableContentOf(one)), decidesAccess]
-    }),
   // An item without a `digest` cannot affect networking. Content that cannot be split into values is stored under the
   // empty path. `nameWithoutVersion` omits the version from a remote base's URL, so that both sides use the same name.
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
@@ -41,8 +33,6 @@ const digestCollectorsByTitle: {
     ),
   'settings of proxies and network plugins': ({ objects }, allObjects) =>
     proxySettings(objects, allObjects).map(toWholeContentDigest),
-  'labels that other policies may select by': ({ objects }, allObjects) =>
-    labelsUsedBySelectors(objects, allObjects).map(toWholeContentDigest),
 }
 
 const uncomparedBetween = memoizeByIdentity((before: Input) =>
@@ -65,16 +55,22 @@ export function findUncomparedChanges([before, wholeAfter]: readonly [Input, Inp
   const allObjects = [...before.objects, ...wholeAfter.objects]
   // If the old input is a live cluster, only the kinds and namespaces that were listed there can be compared.
   const [after, unlisted] = splitByListed(wholeAfter, before.wasAskedFor)
+  const scope = buildFieldScope(allObjects, { isSimulated: true })
   const unlistedNames = unlisted
-    ? Object.values(digestCollectorsByTitle).flatMap((digestsIn) =>
-        digestsIn(unlisted, allObjects).map(([name]) => name),
-      )
+    ? [
+        ...uncheckedNames(unlisted, scope),
+        ...Object.values(digestCollectorsByTitle).flatMap((digestsIn) =>
+          digestsIn(unlisted, allObjects).map(([name]) => name),
+        ),
+      ]
     : []
   const changes = [
+    { title: 'objects of other APIs', ...otherApiChanges(before, after, scope) },
     ...Object.entries(digestCollectorsByTitle).map(([title, digestsIn]) => ({
       title,
       ...compareDigests(digestsIn(before, allObjects), digestsIn(after, allObjects), before.harmlessValues),
     })),
+    { title: 'fields that are not evaluated', ...compareUnjudgedFields(before, after, scope) },
     { title: 'objects that charts render for other APIs', ...compareDigests(...guardedDigests(before, after)) },
     { title: 'annotations that other controllers act on', ...vendorAnnotationChanges(before, after) },
   ]
@@ -119,10 +115,14 @@ export function describeUnrenderedChanges([before, after]: readonly [
   Input['templates'],
   Input['templates'],
 ]): ChangedValues {
-  const { mayAffectAccess, harmless } = classifyChangedTemplates(before, after)
+  const { mayAffectAccess, harmless, editedFields } = classifyChangedTemplates(before, after)
   return {
     mayAffectAccess: titledListLines('changed files that nothing renders', mayAffectAccess),
-    harmless: titledListLines('changed files that nothing renders, in which no networking object changed', harmless),
+    harmless: [
+      // These files already fail as a whole, and are accepted as a whole.
+      ...titledListLines('fields that need review in files that nothing renders', editedFields),
+      ...titledListLines('changed files that nothing renders, in which no networking object changed', harmless),
+    ],
     suggestedHarmlessPaths: [],
   }
 }

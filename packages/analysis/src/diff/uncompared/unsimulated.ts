@@ -5,10 +5,14 @@
 // The `…Values` functions pick the settings to compare as written, by field path or annotation name. A value is only
 // tested for equality between the two sides, and `undefined` means that it need not be compared.
 
-import { type ConfigMap, type Ingress, keyOf } from '@kubewire/kube-model'
+import { type ConfigMap, type Ingress, keyOf, printRef } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import { controllerConfigMaps } from '@kubewire/nginx-gen/internal'
 import { nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
+import { listPublications } from '../../engine/web/publications.ts'
+import { printObjectRef } from '../../input/environments.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
+import type { Input } from '../../input/input.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import { type ChangedValues, titledListLines } from './changed-values.ts'
 import { withoutMovedValues } from './moved-values.ts'
@@ -36,10 +40,15 @@ export function unsimulatedChanges(
         value.options.udpServices,
       ]),
   )
+  const [oldBackends, newBackends] = sides.map(({ input }) => listClosedBackends(input, coverage))
+  const closedBackends = new Set([...(oldBackends ?? [])].filter((name) => newBackends?.has(name)))
   const valuesOf = (side: DiffSide): readonly ObjectValues[] => [
     ...[...side.input.snapshot.ingresses].map((ingress) => ingressValues(side, ingress, coverage)),
     ...controllerConfigMapValues(side, usedConfigMaps),
     ...gatewayApiValues(side.input, coverage),
+    ...[...side.input.snapshot.services]
+      .filter((object) => closedBackends.has(printObjectRef(object)))
+      .map((object) => ({ object, values: { 'spec.selector': object.spec?.selector } })),
   ]
   const [before, after] = [valuesOf(sides[0]), valuesOf(sides[1])]
   const { mayAffectAccess, harmless } = compareObjectValues(
@@ -58,6 +67,14 @@ export function unsimulatedChanges(
   }
 }
 
+/** Returns the Services behind a closed Ingress or route. No request shows which Pods they lead to. */
+function listClosedBackends(input: Input, coverage: RequestCoverage): ReadonlySet<string> {
+  const closed = [...input.snapshot.ingresses, ...gatewayRoutesOf(input.snapshot)].filter(coverage.isClosed)
+  const names = new Set(closed.map(printObjectRef))
+  const publications = names.size === 0 ? [] : listPublications(input)
+  return new Set(publications.flatMap(({ owner, service }) => (names.has(printRef(owner)) ? printRef(service) : [])))
+}
+
 function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: RequestCoverage): ObjectValues {
   const prefixes = [nginxAnnotationPrefix, `${model.options.annotationsPrefix}/`]
   const entries = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) =>
@@ -72,6 +89,7 @@ function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: R
       // A different class means a different load balancer, and only its name suggests which clients can reach it.
       'spec.ingressClassName': coverage.isOnBothSides(ingress) ? classOf(ingress) : undefined,
       'spec.rules': coverage.hasUnreachedRule(ingress) ? ingress.spec?.rules : undefined,
+      'spec.defaultBackend': coverage.hasUnreachedRule(ingress) ? ingress.spec?.defaultBackend : undefined,
     },
   }
 }

@@ -1,0 +1,51 @@
+// Applies `fieldsToReview` to a document that cannot be parsed, such as a Helm template that the values turn off. Each
+// line is taken to set the field at its indentation.
+
+import { fieldPath } from '../../input/digest.ts'
+import { unreadScope } from './field-scopes.ts'
+import { fieldsToReview } from './fields-to-review.ts'
+
+const anyKey = 'template/line'
+
+/** Returns the lines whose edits need review, each with its path and the conditions that it stands under. */
+export function templateLinesToReview(text: string): readonly (readonly [path: string, line: unknown])[] {
+  const apiVersion = /^apiVersion: *["']?([\w./-]+)/m.exec(text)?.[1] ?? ''
+  // Some charts take the kind of a workload from their values.
+  const kind = /^kind: *["']?(\w+)/m.exec(text)?.[1] ?? (/^kind:.*^ +containers:/ms.test(text) ? 'Deployment' : '')
+  const conditions: string[] = []
+  let parents: readonly { readonly key: string; readonly indent: number }[] = []
+  return text.split(/\r?\n/).flatMap((line) => {
+    if (/^\s*(?:#[^{]*)?$/.test(line) || trackCondition(conditions, line.trim(), parents.length > 0)) return []
+    const { key, indent, value } = splitLine(line)
+    parents = [...parents.filter((parent) => parent.indent < indent), { key, indent }]
+    const keys = parents.map((parent) => parent.key)
+    if (value === '' || keys[0] === 'kind') return []
+    const field = keys.reduceRight<unknown>((inner, name) => ({ [name]: inner }), value)
+    const fields = fieldsToReview(Object.assign({}, field, { apiVersion, kind }), unreadScope)
+    const path = keys.filter((name) => name !== anyKey).reduce(fieldPath, '')
+    return Object.hasOwn(fields, keys[0] ?? '') ? [[path, [value, conditions.filter(Boolean)]] as const] : []
+  })
+}
+
+/**
+ * Updates the open `if`, `with` and `range` actions, and reports whether the line is such an action. One that encloses
+ * the whole object only turns it on or off, and is kept as an empty string.
+ */
+function trackCondition(conditions: string[], line: string, isInsideObject: boolean): boolean {
+  const action = /^\{\{-? *(if|with|range|define|else|end)\b(?:(?!\{\{).)*$/.exec(line)?.[1]
+  if (action === undefined) return false
+  const closed = action === 'else' || action === 'end' ? conditions.pop() : ''
+  if (action !== 'end') conditions.push(isInsideObject ? `${closed}${line}` : '')
+  return true
+}
+
+/**
+ * A line without a key, such as `{{- toYaml .Values.labels | nindent 8 }}`, may set any field at the indentation that
+ * it asks for. It gets a key that no table has.
+ */
+function splitLine(line: string): { readonly key: string; readonly indent: number; readonly value: string } {
+  const [, lead = '', key, rest = ''] = /^([ -]*)(?:["']?([\w./-]+)["']?:(?: +|$))?(.*)$/s.exec(line) ?? []
+  const value = rest.replace(/(?:^| +)#[^{]*$/, '').trim()
+  if (key !== undefined) return { key, indent: lead.length, value: /^(?:\{\}|\[\])$/.test(value) ? '' : value }
+  return { key: anyKey, indent: Number(/\bn?indent (\d+)/.exec(value)?.[1] ?? lead.length), value }
+}

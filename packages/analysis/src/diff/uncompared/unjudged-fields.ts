@@ -1,0 +1,133 @@
+// Compares what `fieldsToReview` returns for the objects that are deployed: the simulated ones, and those of other APIs.
+
+import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import { podTemplateOf, withApiDefaults } from '@kubewire/kube-model/infer'
+import { isAnalysedKind } from '../../input/api-versions.ts'
+import { digestOf, leafDigests } from '../../input/digest.ts'
+import { printObjectRef } from '../../input/environments.ts'
+import type { Input } from '../../input/input.ts'
+import { templateOf } from '../../input/known-pods.ts'
+import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
+import { uniqueByJsonKey } from '../samples/clients.ts'
+import { predecessorsOf } from '../samples/predecessors.ts'
+import { type ChangedValues, compareDigests, type DigestsByPath, type NamedDigests } from './changed-values.ts'
+import { type FieldScope, fieldsToReview, isMeshKey } from './fields-to-review.ts'
+import { compareObjectValues, type ObjectValues } from './object-values.ts'
+
+/** Compares the objects of other APIs. */
+export function otherApiChanges(before: Input, after: Input, scope: FieldScope): ChangedValues {
+  // Another product's networking resource, such as an Istio policy, has no value that is suggested as harmless.
+  const digestsOf = ({ objects }: Input): readonly NamedDigests[] =>
+    objects
+      .filter(hasUnsimulatedEffect)
+      .map((one) => [printObjectRef(one), leafDigests(fieldsToReview(one, scope)), isVendorNetworking(one)])
+  const newDigests = digestsOf(after)
+  const newByName = groupBy(newDigests, ([name]) => name)
+  // A cluster's objects also have the labels of whatever deployed them.
+  const withoutAddedLabels = ([name, values]: NamedDigests): NamedDigests => {
+    const isInFiles = (path: string): boolean => newByName.get(name)?.some(([, other]) => path in other) ?? true
+    return [name, filterPaths(values, (path) => !path.startsWith('metadata.labels') || isInFiles(path))]
+  }
+  const oldDigests = before.wasAskedFor ? digestsOf(before).map(withoutAddedLabels) : digestsOf(before)
+  return compareDigests(oldDigests, newDigests, before.harmlessValues)
+}
+
+/** Returns the names of the objects that need review if a cluster was not asked for their current version. */
+export function uncheckedNames({ objects }: Input, scope: FieldScope): readonly string[] {
+  return objects.filter((one) => hasUnsimulatedEffect(one) || '' in selectedValuesOf(one, scope)).map(printObjectRef)
+}
+
+/** Compares the fields of simulated objects that the simulation does not judge. */
+export function compareUnjudgedFields(before: Input, after: Input, scope: FieldScope): ChangedValues {
+  const [oldByName, newByName] = [simulatedByName(before), simulatedByName(after)]
+  const predecessors = predecessorsOf(before)(after)
+  const pairs = [...newByName].flatMap(([name, objects]) => {
+    const oldObjects = oldByName.get(predecessors.get(name) ?? name)
+    return oldObjects ? [pairDigests(name, [oldObjects, objects], scope, before.wasAskedFor !== undefined)] : []
+  })
+  const paired = new Set([...predecessors].flat())
+  const valuesOnlyIn = (side: typeof oldByName, other: typeof oldByName): readonly ObjectValues[] =>
+    [...side]
+      .flatMap(([name, objects]) => (other.has(name) || paired.has(name) ? [] : objects))
+      .map((object) => ({ object, values: digestsOfAddedOrRemoved(object, scope) }))
+  const results = [
+    compareDigests(
+      pairs.flatMap(([old]) => old),
+      pairs.flatMap(([, current]) => current),
+      before.harmlessValues,
+    ),
+    compareObjectValues(valuesOnlyIn(oldByName, newByName), valuesOnlyIn(newByName, oldByName), before.harmlessValues),
+  ]
+  return {
+    mayAffectAccess: results.flatMap(({ mayAffectAccess }) => mayAffectAccess).sort(),
+    harmless: results.flatMap(({ harmless }) => harmless).sort(),
+    // Nothing is known about these fields, so none is suggested.
+    suggestedHarmlessPaths: [],
+  }
+}
+
+/** The Pods and EndpointSlices that a controller has written follow from their owners. */
+function simulatedByName({ objects }: Input): ReadonlyMap<string, readonly KubeObject[]> {
+  const isDerived = ({ kind, metadata }: KubeObject): boolean =>
+    (kind === 'Pod' || kind === 'EndpointSlice') && metadata?.ownerReferences !== undefined
+  const simulated = objects.filter((one) => isAnalysedKind(one) && !hasUnsimulatedEffect(one) && !isDerived(one))
+  return groupBy(simulated, printObjectRef)
+}
+
+/** Returns the digests of the old and of the new definitions of one object. */
+function pairDigests(
+  name: string,
+  definitions: readonly [readonly KubeObject[], readonly KubeObject[]],
+  scope: FieldScope,
+  isLive: boolean,
+): readonly [readonly NamedDigests[], readonly NamedDigests[]] {
+  const changesKind = new Set(definitions.flat().map(({ kind }) => kind)).size > 1
+  const digestsOf = (object: KubeObject): DigestsByPath =>
+    reviewedDigestsOf(changesKind ? withOnlyPods(object) : withApiDefaults(object), scope)
+  const newDigests = definitions[1].map(digestsOf)
+  // A cluster adds defaults and the marks of its controllers, so a field that the files do not set is left out.
+  const isCompared = (path: string): boolean => !isLive || path === '' || newDigests.some((values) => path in values)
+  const oldDigests = definitions[0].map((object) => filterPaths(digestsOf(object), isCompared))
+  // A further definition that equals another is no edit.
+  const named = (all: readonly DigestsByPath[]): readonly NamedDigests[] =>
+    (oldDigests.length === newDigests.length ? all : uniqueByJsonKey(all, digestOf)).map((values) => [name, values])
+  return [named(oldDigests), named(newDigests)]
+}
+
+/** Workloads of different kinds have only their Pod template in common. */
+function withOnlyPods(workload: KubeObject): KubeObject {
+  return Object.assign({ kind: 'Deployment' }, { spec: { template: templateOf(workload) } })
+}
+
+/**
+ * The simulation judges what an added or removed object opens or cuts, so only its labels and annotations count. That
+ * does not hold for endpoints, which may take the connections of an existing Service.
+ */
+function digestsOfAddedOrRemoved(object: KubeObject, scope: FieldScope): DigestsByPath {
+  if (object.kind === 'Pod') return {}
+  const counts = (path: string): boolean =>
+    path === '' || object.kind?.startsWith('Endpoint') || /\bmetadata\.(?:labels|annotations(?!.*\/hook"))/.test(path)
+  return filterPaths(reviewedDigestsOf(object, scope), counts)
+}
+
+function reviewedDigestsOf(object: KubeObject, scope: FieldScope): DigestsByPath {
+  return { ...leafDigests(fieldsToReview(object, scope)), ...selectedValuesOf(object, scope) }
+}
+
+/**
+ * Returns a digest of the labels and annotations by which a mesh or a policy tells a Namespace or Pods apart. It has
+ * the empty path, which `harmlessValues` cannot exempt.
+ */
+function selectedValuesOf(object: KubeObject, { maySelectBy }: FieldScope): DigestsByPath {
+  const owner = object.kind === 'Namespace' ? object : object.kind === 'Pod' ? undefined : podTemplateOf(object)
+  const { labels = {}, annotations = {} } = owner?.metadata ?? {}
+  const values = [
+    ...Object.entries(labels).filter(([key]) => isMeshKey(key) || maySelectBy(key, object)),
+    ...Object.entries(annotations).filter(([key]) => isMeshKey(key)),
+  ]
+  return values.length === 0 ? {} : { '': digestOf(values.sort()) }
+}
+
+function filterPaths(digests: DigestsByPath, isKept: (path: string) => boolean): DigestsByPath {
+  return Object.fromEntries(Object.entries(digests).filter(([path]) => isKept(path)))
+}

@@ -1,0 +1,97 @@
+// `kubewire diff --live` against kube-apiserver, which adds defaults to what was applied. Needs `pnpm originals`.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { originalBinary, startRealApiServer, whyNoOriginals } from '../harness/api-server.ts'
+import { bundleDaemon } from '../harness/daemon.ts'
+import { createNetns, whyNoNetns } from '../harness/netns.ts'
+
+const reason = whyNoNetns() ?? whyNoOriginals('server', 'kube-apiserver', 'kubectl')
+
+const pods = (app) => `
+    metadata: {labels: {app: ${app}, example.org/team: sales}, annotations: {example.org/agent: 'on'}}
+    spec:
+      serviceAccountName: web
+      hostAliases: [{ip: 192.0.2.1, hostnames: [legacy]}]
+      dnsConfig: {searches: [example.org]}
+      containers: [{name: main, image: main, ports: [{name: http, containerPort: 8080}]}]`
+const manifests = `
+apiVersion: v1
+kind: Namespace
+metadata: {name: shop, labels: {team: sales, example.org/tier: gold}}
+${['Deployment', 'StatefulSet', 'DaemonSet']
+  .map(
+    (kind) => `---
+apiVersion: apps/v1
+kind: ${kind}
+metadata: {name: web, namespace: shop}
+spec:
+  selector: {matchLabels: {app: web}}
+  template:${pods('web')}`,
+  )
+  .join('\n')}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: report, namespace: shop}
+spec:
+  template:${pods('report')}
+      restartPolicy: Never
+${[
+  'name: web, namespace: shop}\nspec: {',
+  'name: peers, namespace: shop}\nspec: {clusterIP: None, publishNotReadyAddresses: true, ',
+  'name: dual, namespace: shop}\nspec: {ipFamilyPolicy: PreferDualStack, sessionAffinity: ClientIP, ',
+  'name: public, namespace: shop}\nspec: {type: LoadBalancer, externalTrafficPolicy: Local, loadBalancerIP: 192.0.2.7, ',
+]
+  .map(
+    (start) =>
+      `---\napiVersion: v1\nkind: Service\nmetadata: {${start}selector: {app: web}, ports: [{port: 80, targetPort: http}]}`,
+  )
+  .join('\n')}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: web, namespace: shop}
+spec:
+  ingressClassName: nginx
+  tls: [{hosts: [shop.example.org], secretName: site}]
+  rules: [{host: shop.example.org, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]}}]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: reports, namespace: shop}
+spec:
+  podSelector: {matchLabels: {app: web}}
+  ingress: [{from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: shop}}}], ports: [{port: 8080}]}]
+`
+
+it.skipIf(reason !== undefined)('passes the files that were applied, and names an edited field', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-live-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const netns = await createNetns('live')
+  onTestFinished(() => netns.close())
+  const { kubeconfig, close } = await startRealApiServer(netns)
+  onTestFinished(close)
+  const file = join(directory, 'all.yaml')
+  writeFileSync(file, manifests)
+  const kubectl = (...args) =>
+    netns.run(originalBinary('kubectl'), ['--kubeconfig', kubeconfig, '--cache-dir', directory, ...args])
+  // The Service IP allocator may become available after /readyz.
+  await expect.poll(() => kubectl('apply', '-f', file), { timeout: 60_000 }).toMatchObject({ exitCode: 0 })
+  const marked = await kubectl('label', '-f', file, 'example.org/owner=deployer')
+  expect(marked.exitCode).toBe(0)
+  const kubewire = await bundleDaemon('kubewire')
+  const diffOf = async (text) => {
+    writeFileSync(file, text)
+    const failOn = ['--fail-on', 'exposed,lostProtections,cut,opened,notCompared']
+    const args = [kubewire, 'diff', '--live', file, '--kubeconfig', kubeconfig, '-o', 'json', ...failOn]
+    const { exitCode, stdout } = await netns.run(process.execPath, args)
+    return [exitCode, ...(JSON.parse(stdout).uncomparedChanges ?? [])].join(' ')
+  }
+
+  expect(await diffOf(manifests)).toBe('0')
+  expect(await diffOf(manifests.replace('192.0.2.7', '192.0.2.8'))).toMatch(/^1 .*shop\/public .*spec\.loadBalancerIP/)
+  expect(await diffOf(manifests.replace('secretName: site', 'secretName: stie'))).toMatch(/^1 .*secretName/)
+})
