@@ -8,6 +8,7 @@ import { printDashboard } from '../dashboards/dashboard.ts'
 import { dnsDashboard } from '../dashboards/dns.ts'
 import { ingressDashboard } from '../dashboards/ingress.ts'
 import { proxyDashboard } from '../dashboards/proxy.ts'
+import { printDiffRules } from '../reference/diff-fields.ts'
 import { printErrorsPage } from '../reference/errors-page.ts'
 import { printFlagsPage } from '../reference/flags-page.ts'
 import { helmValuesFiles } from '../reference/helm-values.ts'
@@ -27,6 +28,7 @@ const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 /** Path of a page below the repository → its text. */
 const pages: ReadonlyMap<string, string | undefined> = new Map([
   ['docs/ARCHITECTURE.md', printArchitecture(readText('docs/ARCHITECTURE.md'))],
+  ['docs/reference/diff-rules.md', printDiffRules(readText('docs/reference/diff-rules.md'))],
   ['docs/errors.md', await printErrorsPage(root)],
   ['docs/reference/dns-plugins.md', await printPluginsPage(root)],
   ['docs/reference/ingress-annotations.md', await printAnnotationsPage(root)],
