@@ -29,6 +29,7 @@ export {
   type MemoryUse,
   type OldWorker,
   oldWorkerBudgetBytes,
+  reloadAwaitsBudget,
   shutdownLimitMs,
   workersToStop,
 } from './control/sync/old-workers.ts'

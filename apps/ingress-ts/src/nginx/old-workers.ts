@@ -3,9 +3,15 @@
 // outlived `worker-shutdown-timeout` or, if that is not set, exceed a memory budget or a maximum number of old workers.
 
 import { totalmem } from 'node:os'
-import type { Log } from '@kubewire/daemon-kit'
+import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
-import { type MemoryUse, type OldWorker, oldWorkerBudgetBytes, workersToStop } from '@kubewire/nginx-gen/internal'
+import {
+  type MemoryUse,
+  type OldWorker,
+  oldWorkerBudgetBytes,
+  reloadAwaitsBudget,
+  workersToStop,
+} from '@kubewire/nginx-gen/internal'
 import { listWorkers } from './nginx-proc.ts'
 
 interface Reporting {
@@ -20,6 +26,11 @@ export interface OldWorkerLimiter {
    * every few seconds.
    */
   enforceLimits(masterPids: readonly number[], timeout: string): readonly OldWorker[]
+  /**
+   * Makes room for the new workers of `reloadingPid`, one of `masterPids`. Its old workers lose their exemption from
+   * the budget now instead of after the reload. Resolves when the stopped workers have exited, or after `exitWaitMs`.
+   */
+  prepareReload(masterPids: readonly number[], timeout: string, reloadingPid: number | undefined): Promise<void>
   /** Reports whether the worker has been ordered to stop. Workers learn the answer when they poll the controller. */
   isStopping(pid: number): boolean
 }
@@ -37,6 +48,9 @@ interface NginxPids {
  * connections.
  */
 const stopLimitMs = 4500
+/** A reload waits for a worker until this long after the order to stop. */
+const exitWaitMs = 6000
+const exitPollMs = 50
 
 /**
  * Creates the limiter. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions itself,
@@ -65,7 +79,11 @@ export function createOldWorkerLimiter(
     const currentWorkerPids = workers.filter(({ isExiting }) => !isExiting).map(({ pid }) => pid)
     return { master, oldWorkerPids, currentWorkerPids }
   }
-  const measureOldWorkers = ({ oldWorkerPids, currentWorkerPids }: NginxPids, nowMs: number): OldWorker[] => {
+  const measureOldWorkers = (
+    { oldWorkerPids, currentWorkerPids }: NginxPids,
+    nowMs: number,
+    isReloading: boolean,
+  ): OldWorker[] => {
     // `isFromLatestReload` marks the workers that the most recent reload replaced, which `workersToStop` spares for a
     // while. With four current workers, these are assumed to be the last four old ones.
     const firstLatest = oldWorkerPids.length - currentWorkerPids.length
@@ -73,16 +91,16 @@ export function createOldWorkerLimiter(
       pid,
       memoryBytes: readProcessMemoryBytes(pid),
       ageMs: nowMs - (replacedAtMs.get(pid) ?? nowMs),
-      isFromLatestReload: at >= firstLatest,
+      isFromLatestReload: !isReloading && at >= firstLatest,
     }))
   }
-  const enforceLimits: OldWorkerLimiter['enforceLimits'] = (masterPids, timeout) => {
+  const enforceLimits = (masterPids: readonly number[], timeout: string, reloadingPid?: number): OldWorker[] => {
     const nowMs = performance.now()
     followUpStopOrders(nowMs)
     const nginxInstances = masterPids.map(listNginxPids)
     const oldPids = nginxInstances.flatMap(({ oldWorkerPids }) => oldWorkerPids)
     replacedAtMs = new Map(oldPids.map((pid) => [pid, replacedAtMs.get(pid) ?? nowMs]))
-    const oldWorkers = nginxInstances.flatMap((pids) => measureOldWorkers(pids, nowMs))
+    const oldWorkers = nginxInstances.flatMap((pids) => measureOldWorkers(pids, nowMs, pids.master === reloadingPid))
     if (oldWorkers.length === 0) {
       controllerMetrics.recordOldWorkers(0, 0)
       return []
@@ -109,24 +127,40 @@ export function createOldWorkerLimiter(
     controllerMetrics.recordOldWorkers(oldWorkers.length - toStop.length, toStop.length)
     return oldWorkers.filter(({ pid }) => !stopOrderedAtMs.has(pid))
   }
-  const tryEnforceLimits: OldWorkerLimiter['enforceLimits'] = (masterPids, timeout) => {
+  const tryEnforceLimits: typeof enforceLimits = (masterPids, timeout, reloadingPid) => {
     try {
-      return enforceLimits(masterPids, timeout)
+      return enforceLimits(masterPids, timeout, reloadingPid)
     } catch (error) {
       log.warn('failed to look at the nginx workers, retrying', { error: String(error) })
       return []
     }
   }
-  return { enforceLimits: tryEnforceLimits, isStopping: (pid) => stopOrderedAtMs.has(pid) }
+  const prepareReload: OldWorkerLimiter['prepareReload'] = async (masterPids, timeout, reloadingPid) => {
+    if (!reloadAwaitsBudget(readMemoryLimitBytes(), timeout)) return
+    tryEnforceLimits(masterPids, timeout, reloadingPid)
+    // Orders that follow do not extend the wait.
+    const orders = [...stopOrderedAtMs]
+    const isExitDue = ([pid, orderedMs]: readonly [number, number]): boolean =>
+      stopOrderedAtMs.has(pid) && performance.now() < orderedMs + exitWaitMs
+    while (orders.some(isExitDue)) {
+      await systemClock.sleep(exitPollMs)
+      followUpStopOrders(performance.now())
+    }
+  }
+  return { enforceLimits: tryEnforceLimits, prepareReload, isStopping: (pid) => stopOrderedAtMs.has(pid) }
+}
+
+/** Returns the container's memory limit. */
+function readMemoryLimitBytes(): number | undefined {
+  // Without one, Node returns undefined, 0 or a huge number, depending on its version.
+  const limit = process.constrainedMemory()
+  return limit > 0 && limit < totalmem() ? limit : undefined
 }
 
 function measureMemoryUse(nginxPids: readonly number[]): MemoryUse {
-  // The container's memory limit. Without one, Node returns undefined, 0 or a huge number, depending on its version.
-  const limit = process.constrainedMemory()
-  const machineBytes = totalmem()
   return {
-    limitBytes: limit > 0 && limit < machineBytes ? limit : undefined,
-    machineBytes,
+    limitBytes: readMemoryLimitBytes(),
+    machineBytes: totalmem(),
     controllerBytes: readProcessMemoryBytes(process.pid),
     nginxBytes: nginxPids.reduce((sum, pid) => sum + readProcessMemoryBytes(pid), 0),
   }

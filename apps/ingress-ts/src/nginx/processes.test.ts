@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { systemClock } from '@kubewire/daemon-kit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withConfigId } from './config-id.ts'
 import { detectNginxVersion } from './nginx-commands.ts'
@@ -127,6 +128,47 @@ it('orders an old worker that polls the controller to stop, and sends SIGTERM on
   now.mockReturnValue(5000)
   enforceLimits([pid], '0')
   expect(kill.mock.calls).toEqual([[workers[0], 'SIGTERM']])
+})
+
+it.each([
+  { limitBytes: 2 ** 20, timeout: '0', remaining: 1 },
+  { limitBytes: 2 ** 20, timeout: '240s', remaining: 2 },
+  { limitBytes: 2 ** 31, timeout: '0', remaining: 2 },
+  { limitBytes: 0, timeout: '0', remaining: 2 },
+])(
+  'prepareReload with %j stops only old workers of the reloading nginx',
+  async ({ limitBytes, timeout, remaining }) => {
+    const [reloading, other] = [await start(old, current), await start(old, current)]
+    const reporting = { log: { warn: vi.fn() }, controllerMetrics: { recordOldWorkers: vi.fn() } }
+    const limit = vi.spyOn(process, 'constrainedMemory').mockReturnValue(limitBytes)
+    onTestFinished(() => limit.mockRestore())
+    await createOldWorkerLimiter(reporting, () => false).prepareReload(
+      [reloading.pid, other.pid],
+      timeout,
+      reloading.pid,
+    )
+    expect([reloading, other].map(({ pid }) => listWorkers(pid).length)).toEqual([remaining, 2])
+  },
+)
+
+it('prepareReload waits 6 s for a worker that does not exit, and only once', async () => {
+  const { pid, workers } = await start(old, current)
+  const reporting = { log: { warn: vi.fn() }, controllerMetrics: { recordOldWorkers: vi.fn() } }
+  const { prepareReload } = createOldWorkerLimiter(reporting, () => true)
+  let nowMs = 0
+  const kill = vi.spyOn(process, 'kill').mockReturnValue(true)
+  const spies = [
+    kill,
+    vi.spyOn(process, 'constrainedMemory').mockReturnValue(2 ** 20),
+    vi.spyOn(performance, 'now').mockImplementation(() => nowMs),
+    vi.spyOn(systemClock, 'sleep').mockImplementation(async (ms) => {
+      nowMs += ms
+    }),
+  ]
+  onTestFinished(() => void spies.map((spy) => spy.mockRestore()))
+  await prepareReload([pid], '0', pid)
+  await prepareReload([pid], '0', pid)
+  expect([nowMs, kill.mock.lastCall]).toEqual([6000, [workers[0], 'SIGTERM']])
 })
 
 it('reloads with SIGHUP, quits with SIGQUIT, and reports a crash after the next start', async () => {

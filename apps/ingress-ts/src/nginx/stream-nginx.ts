@@ -17,9 +17,9 @@ export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' 
   readonly loadedConfig: string | undefined
   /**
    * Tests the configuration, then starts or reloads nginx. Resolves only when a worker confirms that it runs this
-   * configuration.
+   * configuration. `beforeReload` runs between the test and a reload.
    */
-  load(text: string): Promise<void>
+  load(text: string, beforeReload?: () => Promise<void>): Promise<void>
   isAnswering(): Promise<boolean>
   /** Returns the text of the status page, or an empty string if nginx is not running. */
   fetchStubStatus(): Promise<string>
@@ -77,12 +77,13 @@ export function createStreamNginx(
     get loadedConfig() {
       return nginx.pid === undefined ? undefined : loadedConfig
     },
-    load: async (text) => {
+    load: async (text, beforeReload) => {
       const config = withConfigId(text, runDir)
       const candidate = `${configFile}.candidate`
       await writeAtomic(candidate, config.text, { mode: 0o600 })
       const testError = await nginx.testConfig(candidate)
       if (testError !== undefined) throw new Error(`nginx rejects the configuration: ${testError.message}`)
+      if (nginx.pid !== undefined) await beforeReload?.()
       await writeAtomic(configFile, config.text, { mode: 0o600 })
       // Until it is confirmed, the reload may or may not have taken effect.
       loadedConfig = undefined

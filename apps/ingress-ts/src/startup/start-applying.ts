@@ -10,10 +10,12 @@ import { createControlClient, type NginxControlClient } from '../nginx/data-push
 import { findLuaDirectory } from '../nginx/link-lua.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { createNginxProcess, type NginxProcess } from '../nginx/nginx-process.ts'
+import { createOldWorkerLimiter, type OldWorkerLimiter } from '../nginx/old-workers.ts'
 import { restoreLinks } from '../nginx/restore-links.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
 import { createNoOpControlClient } from '../nginx/static-push.ts'
 import { trackPushFailures } from '../report/push-failures.ts'
+import { reauthorizesSessions } from '../sessions/worker-files.ts'
 import { createSyncController, type SyncController } from '../sync/controller.ts'
 import { createStreamRuntime, type StreamRuntime } from './start-streams.ts'
 import type { WatchedInputs } from './start-watching.ts'
@@ -38,6 +40,8 @@ export interface NginxRuntime {
   /** The TCP/UDP nginx, and the loop that updates it. */
   readonly streams: StreamRuntime
   readonly controller: SyncController
+  /** Limits the old workers of both nginx instances. */
+  readonly oldWorkerLimiter: OldWorkerLimiter
   /** Emits the results of each sync. */
   readonly syncReports$: Observable<SyncReport>
   /** Emits when the set of ports of the TCP/UDP nginx has changed. */
@@ -68,23 +72,46 @@ export function createNginxRuntime(context: DaemonContext, parts: NginxRuntimePa
   const controlClient = flags.dynamic
     ? createControlClient({ path: files.controlSocket, token: files.controlToken }, onPushResult)
     : createNoOpControlClient(() => nginx.pid)
+  const oldWorkerLimiter = createOldWorkerLimiter(context, (pid) => reauthorizesSessions(files.sessionsDir, pid))
+  const prepareReload = (reloadingPid: number | undefined): Promise<void> =>
+    oldWorkerLimiter.prepareReload(masterPidsOf({ nginx, streams }), shutdownTimeoutOf(parts.pipeline), reloadingPid)
   const onPortsChanged = (): void => streamPortsChanged$.next()
   const streams = createStreamRuntime(context, {
     ...parts,
     controlClient,
     onPortsChanged,
     beforeRestart,
+    prepareReload,
   })
   const report = (result: SyncReport): void => syncReports$.next(result)
-  const controller = createSyncController({ ...parts, nginx, controlClient, flags, log, streams, report })
-  return { nginx, controlClient, streams, controller, syncReports$, streamPortsChanged$ }
+  const controller = createSyncController({
+    ...parts,
+    nginx,
+    controlClient,
+    flags,
+    log,
+    streams,
+    report,
+    prepareReload,
+  })
+  return { nginx, controlClient, streams, controller, oldWorkerLimiter, syncReports$, streamPortsChanged$ }
+}
+
+/** Returns the PIDs of the nginx master processes that are running. */
+export function masterPidsOf({ nginx, streams }: Pick<NginxRuntime, 'nginx' | 'streams'>): readonly number[] {
+  return [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
+}
+
+/** Returns `worker-shutdown-timeout`, which is `0` if the ConfigMap sets none. */
+export function shutdownTimeoutOf({ settings }: Pipeline): string {
+  return settings?.baseModel.settings['worker-shutdown-timeout'] ?? '0'
 }
 
 /** Shuts down both nginx instances gracefully. If another controller has taken them over, leaves them running. */
 export async function stopNginx({ nginx, controlClient, streams }: NginxRuntime, pipeline: Pipeline): Promise<void> {
   // The HTTP nginx records which controller took it over last. If it does not respond, assume that this one did.
   const isOwner = await controlClient.isOwner().catch(() => true)
-  // Processes that remain after `limitMs` are killed. The timeout `0` means that the ConfigMap sets none.
-  const limitMs = shutdownLimitMs(pipeline.settings?.baseModel.settings['worker-shutdown-timeout'] ?? '0')
+  // Processes that remain after `limitMs` are killed.
+  const limitMs = shutdownLimitMs(shutdownTimeoutOf(pipeline))
   await Promise.all([nginx, streams.nginx].map((instance) => (isOwner ? instance.quit(limitMs) : instance.detach())))
 }

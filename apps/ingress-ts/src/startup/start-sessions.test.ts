@@ -3,17 +3,15 @@
 import { createMetrics } from '@kubewire/daemon-kit'
 import { Subject } from 'rxjs'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createOldWorkerLimiter } from '../nginx/old-workers.ts'
 import { serveSessions } from '../sessions/serve-sessions.ts'
 import { collectCrashedWorkers, reauthorizesSessions } from '../sessions/worker-files.ts'
 import { startSessionSupervisor } from './start-sessions.ts'
 
-vi.mock('../nginx/old-workers.ts')
 vi.mock('../sessions/serve-sessions.ts')
 vi.mock('../sessions/worker-files.ts')
 
 async function start({ ageMs = 3_600_000, watches = false, endsSessions = true, crashed = [] } = {}) {
-  createOldWorkerLimiter.mockReturnValue({ enforceLimits: () => [{ pid: 7, ageMs }], isStopping: () => false })
+  const oldWorkerLimiter = { enforceLimits: () => [{ pid: 7, ageMs }], isStopping: () => false }
   reauthorizesSessions.mockReturnValue(watches)
   collectCrashedWorkers.mockReturnValue(crashed)
   const [shutdown, syncReports$, tell, warn] = [new AbortController(), new Subject(), vi.fn(), vi.fn()]
@@ -21,7 +19,7 @@ async function start({ ageMs = 3_600_000, watches = false, endsSessions = true, 
   const settings = { 'end-refused-sessions': endsSessions, 'worker-shutdown-timeout': '240s' }
   const sessions = await startSessionSupervisor(
     { log: { warn }, pod: {}, events: { record: tell }, shutdown, metrics: createMetrics(), labels: {} },
-    { nginx: {}, controlClient: {}, streams: { nginx: { files: {} } }, syncReports$ },
+    { nginx: {}, controlClient: {}, streams: { nginx: { files: {} } }, oldWorkerLimiter, syncReports$ },
     { pipeline: { settings: { baseModel: { settings } }, sessionRules: () => 'rules' }, files: { runDir: '/run' } },
   )
   syncReports$.next({ kind: 'reloaded' })

@@ -13,11 +13,10 @@ import type { DaemonContext } from '../daemon-context.ts'
 import { createLeakCorrection } from '../metrics/leaked-connections.ts'
 import { registerNginxMetrics } from '../metrics/nginx-metrics.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
-import { createOldWorkerLimiter, type OldWorkerLimiter } from '../nginx/old-workers.ts'
 import { serveSessions } from '../sessions/serve-sessions.ts'
 import { createSessionReporter, type SessionReporter } from '../sessions/session-report.ts'
 import { collectCrashedWorkers, reauthorizesSessions } from '../sessions/worker-files.ts'
-import type { NginxRuntime } from './start-applying.ts'
+import { masterPidsOf, type NginxRuntime, shutdownTimeoutOf } from './start-applying.ts'
 
 /** The operation behind `/dbg end-sessions`, a debugging command that an operator runs in the controller's Pod. */
 export interface SessionSupervisor {
@@ -42,14 +41,13 @@ export async function startSessionSupervisor(
   { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
 ): Promise<SessionSupervisor> {
   const { log, shutdown } = context
-  const { syncReports$ } = nginxRuntime
+  const { syncReports$, oldWorkerLimiter } = nginxRuntime
   const reporter = createSessionReporter(context)
   const checkForCrashedWorkers = registerProcessMetrics(context, nginxRuntime, files)
 
-  const oldWorkerLimiter = createOldWorkerLimiter(context, (pid) => reauthorizesSessions(files.sessionsDir, pid))
   const checkWorkers = (): void => {
     checkForCrashedWorkers()
-    limitOldWorkers({ nginxRuntime, pipeline, files, oldWorkerLimiter, reporter })
+    limitOldWorkers({ nginxRuntime, pipeline, files, reporter })
   }
   const timer = setInterval(checkWorkers, checkIntervalMs).unref()
   shutdown.signal.addEventListener('abort', () => clearInterval(timer))
@@ -84,16 +82,14 @@ interface OldWorkerParts {
   readonly nginxRuntime: NginxRuntime
   readonly pipeline: Pipeline
   readonly files: NginxFiles
-  readonly oldWorkerLimiter: OldWorkerLimiter
   readonly reporter: SessionReporter
 }
 
 /** Stops the old workers that exceed a limit, and warns about remaining ones that cannot end revoked sessions. */
-function limitOldWorkers({ nginxRuntime, pipeline, files, oldWorkerLimiter, reporter }: OldWorkerParts): void {
-  const { nginx, streams } = nginxRuntime
+function limitOldWorkers({ nginxRuntime, pipeline, files, reporter }: OldWorkerParts): void {
+  const { oldWorkerLimiter } = nginxRuntime
   const settings = pipeline.settings?.baseModel.settings
-  const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
-  const remainingOldWorkers = oldWorkerLimiter.enforceLimits(masters, settings?.['worker-shutdown-timeout'] ?? '0')
+  const remainingOldWorkers = oldWorkerLimiter.enforceLimits(masterPidsOf(nginxRuntime), shutdownTimeoutOf(pipeline))
   if (!settings?.['end-refused-sessions']) return
   // A worker that cannot re-authorize its sessions, such as one without Lua, may keep revoked ones open. After the
   // grace period, tell the operator how to kill it.

@@ -34,6 +34,8 @@ interface StreamParts {
   readonly inheritedStreamNginx: RunningNginx | undefined
   /** Called after nginx has exited and before it is started again, to recreate the links in the run directory. */
   readonly beforeRestart: () => void
+  /** Waits for the old workers that must exit before the nginx with this PID starts new ones. */
+  readonly prepareReload: (pid: number | undefined) => Promise<void>
   /** Called when the set of served ports has changed. */
   readonly onPortsChanged: () => void
 }
@@ -110,6 +112,7 @@ export function createStreamRuntime(context: DaemonContext, parts: StreamParts):
     // A newer controller process may take over, and this one must then stop writing. Only the HTTP nginx knows which
     // controller is the owner. If it is down or unresponsive, assume ownership, so that stream updates continue.
     isOwner: () => Promise.race([parts.controlClient.isOwner(), sleep(1000, true, { ref: false })]).catch(() => true),
+    prepareReload: () => parts.prepareReload(nginx.pid),
     reloadsPerSecond: flags['sync-rate-limit'],
     report,
   })

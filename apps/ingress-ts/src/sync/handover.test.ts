@@ -29,7 +29,14 @@ async function reloading(routes) {
   })
   const nginx = { pid: 1, reload: () => {} }
   const controlClient = { isOwner: async () => true, fetchConfigGeneration: async () => state.asked }
-  const handover = createConfigLoader({ files, nginx, controlClient, flags: { 'reload-drain': 0 }, log: console })
+  const handover = createConfigLoader({
+    files,
+    nginx,
+    controlClient,
+    flags: { 'reload-drain': 0 },
+    log: console,
+    prepareReload() {},
+  })
   const done = handover.reload({ text, files: [], data: { routes }, isForeign: false }).then(() => {
     state.isDone = true
   })
@@ -110,6 +117,7 @@ async function obedient() {
     controlClient,
     flags: { 'reload-drain': 200, 'dynamic-configuration-retries': 2 },
     log: { warn: () => {} },
+    prepareReload: () => world.onPrepare?.(),
   }
   const handover = createConfigLoader(parts)
   const apply = (change = {}) =>
@@ -133,6 +141,15 @@ it('rejects a reload after another controller has taken over, unless the reload 
   ])
   handover.amendReload({ late: '1' }, [])
   expect([parts.files.sharedDictSeedFile, parts.files.routesFile].filter(existsSync)).toEqual([])
+})
+
+it('rejects a reload if another controller takes over during the wait for old workers', async () => {
+  const { world, apply } = await obedient()
+  world.onPrepare = () => {
+    world.isOwner = false
+  }
+  await expect(apply()).rejects.toMatchObject({ status: takenOverStatus })
+  expect(world.calls).toEqual([])
 })
 
 it('drains connections before a reload unless --reload-drain is 0, and reloads even if the drain fails', async () => {

@@ -8,8 +8,9 @@
 // `planHandoverSteps` chooses the steps of a load, and this file carries them out:
 //
 // - Start: remove-sockets, write-files, start, take-over.
-// - Reload: check-owner, write-files, reload.
-// - Reload of an nginx that another controller started: push-data, write-files, reload, await-old-workers, take-over.
+// - Reload: check-owner, make-room, check-owner, write-files, reload.
+// - Reload of an nginx that another controller started: push-data, make-room, write-files, reload, await-old-workers,
+//   take-over.
 // - A reload that recreates shared dictionaries has seed before reload, and also ends in await-old-workers, take-over.
 
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -29,6 +30,8 @@ export interface NginxParts {
   readonly controlClient: NginxControlClient
   readonly flags: IngressFlags
   readonly log: Log
+  /** Waits for the old workers that must exit before the nginx with this PID starts new ones. */
+  readonly prepareReload: (pid: number | undefined) => Promise<void>
 }
 
 /**
@@ -75,15 +78,21 @@ export function createConfigLoader(
     await startOrReload()
     await waitForConfig(nginx, files.runDir, config.id, loadLimitMs(lastTestDurationMs()))
   }
-  const load = async (request: ReloadRequest, pending: PendingReload): Promise<void> => {
+  const load = async (request: ReloadRequest, pending: PendingReload): Promise<number> => {
     const { text, isForeign } = request
     // `data` has the backends and certificates. The routes go through the routes file instead.
     const { routes: _, ...data } = request.data
+    let waitedMs = 0
     // All possible steps. One load runs only some of them.
     const steps: Record<HandoverStep, () => unknown> = {
       'remove-sockets': () => files.removeSockets(),
       'check-owner': async () => {
         if (!(await controlClient.isOwner())) throw new PushError('another controller has taken over', takenOverStatus)
+      },
+      'make-room': async () => {
+        const startMs = systemClock.nowMs()
+        await parts.prepareReload(nginx.pid)
+        waitedMs = systemClock.nowMs() - startMs
       },
       'push-data': () => controlClient.pushChange({ ...data, routes: {} }),
       'write-files': async () => {
@@ -112,6 +121,7 @@ export function createConfigLoader(
     const running = runningConfigText === undefined ? undefined : { text: runningConfigText, isForeign }
     for (const step of planHandoverSteps(text, running)) await steps[step]()
     runningConfigText = undefined
+    return waitedMs
   }
   return {
     reload: async (request) => {
@@ -120,8 +130,9 @@ export function createConfigLoader(
         fileNames: new Set(request.files.map(({ name }) => name)),
       }
       reloadInProgress = pending
+      let waitedMs: number
       try {
-        await load(request, pending)
+        waitedMs = await load(request, pending)
       } finally {
         reloadInProgress = undefined
         for (const file of [files.routesFile, files.sharedDictSeedFile]) rmSync(file, { force: true })
@@ -129,6 +140,7 @@ export function createConfigLoader(
       // Keep the files of the previous configuration too, because the old workers may still read a password file.
       files.removeFilesExcept(new Set([...pending.fileNames, ...previousFileNames]))
       previousFileNames = pending.fileNames
+      return waitedMs
     },
     amendReload: (routes, addedFiles) => {
       const pending = reloadInProgress

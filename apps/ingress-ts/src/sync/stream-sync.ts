@@ -21,6 +21,8 @@ export interface StreamSyncParts {
   readonly desiredStreams: () => WantedStreamConfig
   /** Resolves to false once another controller has taken over. */
   readonly isOwner: () => Promise<boolean>
+  /** Waits for the old workers that must exit before a reload. */
+  readonly prepareReload: () => Promise<void>
   readonly reloadsPerSecond: number
   readonly report: (report: StreamReport) => void
   readonly clock?: Clock
@@ -95,7 +97,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     if (signal.aborted || writtenStreams === undefined || matchesNginx(writtenStreams)) return
     const kind = nginx.pid === undefined ? 'started' : 'reloaded'
     loadedStreams = writtenStreams
-    await nginx.load(writtenStreams.text)
+    // Another controller may take over during the wait.
+    await nginx.load(writtenStreams.text, () => parts.prepareReload().then(requireOwnership))
     nextReloadMs = clock.nowMs() + 1000 / parts.reloadsPerSecond
     report({ kind })
   }

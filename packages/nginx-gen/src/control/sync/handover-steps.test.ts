@@ -8,22 +8,22 @@ it.each([
   [
     'a reload',
     { text: `# lua_shared_dict old 1m;\n${withTable('40m')}`, isForeign: false },
-    'check-owner write-files reload',
+    'check-owner make-room check-owner write-files reload',
   ],
   [
     'a reload that resizes a shared dictionary',
     { text: withTable('32m'), isForeign: false },
-    'check-owner write-files seed reload await-old-workers take-over',
+    'check-owner make-room check-owner write-files seed reload await-old-workers take-over',
   ],
   [
     'a reload of an nginx that another controller started',
     { text: withTable('40m'), isForeign: true },
-    'push-data write-files reload await-old-workers take-over',
+    'push-data make-room write-files reload await-old-workers take-over',
   ],
   [
     'a reload of an nginx without Lua that another controller started',
     { text: '', isForeign: true },
-    'push-data write-files seed reload await-old-workers take-over',
+    'push-data make-room write-files seed reload await-old-workers take-over',
   ],
 ])('plans the steps for %s', (_, running, steps) => {
   expect(planHandoverSteps(withTable('40m'), running).join(' ')).toBe(steps)

@@ -10,6 +10,7 @@
  *
  * - `remove-sockets`: delete the Unix sockets of an nginx that has exited, so that a new one can bind them;
  * - `check-owner`: fail if this process is no longer the owner;
+ * - `make-room`: wait for the old workers that must exit, because the new ones would exceed the memory limit;
  * - `push-data`: push this process's backends and certificates, because those in the running nginx are unknown;
  * - `write-files`: write the files that nginx.conf needs, including one from which nginx loads the routes;
  * - `seed`: write the backends and certificates to a file, from which nginx fills the recreated dictionaries;
@@ -18,6 +19,7 @@
 export type HandoverStep =
   | 'remove-sockets'
   | 'check-owner'
+  | 'make-room'
   | 'push-data'
   | 'write-files'
   | 'seed'
@@ -39,7 +41,10 @@ export function planHandoverSteps(
 ): readonly HandoverStep[] {
   if (running === undefined) return ['remove-sockets', 'write-files', 'start', 'take-over']
   const resizesDictionaries = sharedDictLinesOf(running.text) !== sharedDictLinesOf(text)
-  const steps: HandoverStep[] = [running.isForeign ? 'push-data' : 'check-owner', 'write-files']
+  // Only the owner may stop workers, and another controller may take over during the wait for them.
+  const steps: HandoverStep[] = running.isForeign
+    ? ['push-data', 'make-room', 'write-files']
+    : ['check-owner', 'make-room', 'check-owner', 'write-files']
   if (resizesDictionaries) steps.push('seed')
   steps.push('reload')
   // Wait until the old workers stop accepting connections. Data that is pushed to one of them would end up in the old

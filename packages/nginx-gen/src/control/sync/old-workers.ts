@@ -69,6 +69,14 @@ export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, 
 }
 
 /**
+ * Reports whether a reload must wait until the old workers fit into the budget. The budget leaves room for two
+ * generations of workers, and a reload would start a third.
+ */
+export function reloadAwaitsBudget(limitBytes: number | undefined, timeout: string): boolean {
+  return limitBytes !== undefined && nginxTimeToMs(timeout) === 0
+}
+
+/**
  * Returns how long the controller waits for nginx to exit when the Pod stops. Without `worker-shutdown-timeout`, that
  * is 240 s. With it, nginx ends its workers itself, so the limit is a fixed 290 s, just below the Helm chart's
  * termination grace period of 300 s.

@@ -98,7 +98,8 @@ export type NginxSyncEvent =
   | { readonly kind: 'rendered'; readonly wanted: WantedConfig }
   | { readonly kind: 'adopted' | 'regexes-checked' | 'pushed' | 'tested' | 'quarantined' | 'side-pushed' }
   | { readonly kind: 'rejected'; readonly message: string }
-  | { readonly kind: 'reloaded'; readonly loaded: LoadedConfig }
+  /** `waitedMs` is how long the reload waited for old workers to exit. */
+  | { readonly kind: 'reloaded'; readonly loaded: LoadedConfig; readonly waitedMs?: number | undefined }
   /** `hasUnpushedChanges` means that part of the change can still be pushed despite the failure. */
   | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushedChanges?: boolean }
 

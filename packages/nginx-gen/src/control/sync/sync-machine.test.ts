@@ -163,6 +163,17 @@ describe('a change', () => {
     play([...start, 100, ...rows, ['pushed', 'wake 2000'], 2000, ...again])
   })
 
+  it('that needs a reload waits longer by the time that the last reload waited for old workers', () => {
+    const delayed = start.with(3, [{ ...reloaded(), waitedMs: 3000 }, 'push all-but-routes'])
+    play([
+      ...delayed,
+      3100,
+      ['changed', 'render'],
+      [wants({ baseConfigId: 'b' }), 'push-early'],
+      ['pushed', 'wake 5000'],
+    ])
+  })
+
   it('is rendered at once while an earlier change waits for the reload rate limit', () => {
     const rows = [
       ['changed', 'render'],

@@ -124,12 +124,15 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
     case 'quarantined':
       // A reload that `nginx -t` rejected does not count against the rate limit.
       return render({ ...state, nextReloadMs: state.phase === 'isolating' ? 0 : state.nextReloadMs }, nowMs)
-    case 'reloaded':
+    case 'reloaded': {
       if (state.wanted === undefined) return finishSync(state, nowMs)
+      // The next reload may stop the workers that this one has replaced, so they get the whole interval to finish.
+      const nextReloadMs = state.nextReloadMs + (event.waitedMs ?? 0)
       return chooseNextPhase(
-        { ...state, loaded: event.loaded, isForeign: false, nextPushScope: 'all-but-routes' },
+        { ...state, loaded: event.loaded, isForeign: false, nextPushScope: 'all-but-routes', nextReloadMs },
         context,
       )
+    }
     case 'failed': {
       const failures = state.failures + 1
       const limitMs = slowPhases.has(state.phase) ? maxReloadBackoffMs : maxBackoffMs

@@ -103,8 +103,11 @@ export interface SyncEffects extends PatternCompiler {
   pushAll(data: Omit<DynamicData, 'routes'> & Partial<DynamicData>): Promise<void>
   /** Runs `nginx -t`. Several calls may run concurrently. */
   readonly test: ConfigTest
-  /** Starts or reloads nginx, and resolves only when workers with exactly this configuration answer. */
-  reload(request: ReloadRequest): Promise<void>
+  /**
+   * Starts or reloads nginx, and resolves only when workers with exactly this configuration answer. The result is how
+   * many milliseconds it first waited for old workers to exit.
+   */
+  reload(request: ReloadRequest): Promise<number>
   /** Adds newly pushed routes and their files to a reload in progress, so that the new workers have them too. */
   amendReload(routes: DataChange['routes'], files: readonly NamedFile[]): void
   /** Makes this process the controller of an nginx that another controller process started. */

@@ -350,7 +350,7 @@ export class Synchronizer {
     const nextConfig = this.#nextConfig as NextConfig
     const { text, baseConfig, settingsClasses, settings, gatewayContentKeys, files, data, accessUpdates } = nextConfig
     // `isForeign` means that another controller process started nginx, so its shared-memory data is unknown.
-    await this.#effects.reload({ text, files, data, isForeign: this.#state.isForeign })
+    const waitedMs = await this.#effects.reload({ text, files, data, isForeign: this.#state.isForeign })
     this.#pipeline.outputs.sharedDictData.routes.commitAll(data.routes)
     for (const update of accessUpdates) commitAccessChanges(this.#pipeline.outputs, update)
     this.text = text
@@ -363,6 +363,7 @@ export class Synchronizer {
     })
     return {
       kind: 'reloaded',
+      waitedMs,
       loaded: { baseConfigId: baseConfig.id, settingsClasses: new Set(settingsClasses.map(({ name }) => name)) },
     }
   }
