@@ -1,7 +1,10 @@
 import { type Ingress, type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
+import { settingsConfigMap, snippetSettings } from '../../fixtures/sync-objects.ts'
+import { translateCluster } from '../../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { admitIngress } from './admit-ingress.ts'
+import { predictSnippetFaults } from './snippet-faults.ts'
 
 interface Given {
   readonly name?: string
@@ -217,4 +220,28 @@ it.each([
     watchWithoutClass: true,
   })
   expect(warnings.filter((warning) => warning.includes('regexes'))).toHaveLength(count)
+})
+
+describe.each(['', 'include /etc/maps.conf;'])('with the http-snippet %j', (httpSnippet) => {
+  const settings = settingsConfigMap({ ...snippetSettings, 'http-snippet': httpSnippet })
+  const options = { watchWithoutClass: true, configMap: 'shop/settings' }
+
+  it.each([
+    ['if ($arg_a) { allow 10.0.0.0/8; }', false],
+    ['if ($arg_a) { deny all; }', false],
+    ['if ($arg_a) { auth_basic off; }', false],
+    ['if ($arg_a) { auth_request /check; }', false],
+    ['location /a { if ($arg_a) { deny all; } }', false],
+    ['if ($arg_a) { return 403; }', true],
+    ['if ($arg_a = deny) { set $a deny; } deny all;', true],
+    ['location /a { limit_except GET { deny all; } }', true],
+    ['# if ($arg_a) { deny all; }', true],
+  ])('the webhook and predictSnippetFaults both accept the snippet %j: %s', (text, isValid) => {
+    for (const name of ['server-snippet', 'configuration-snippet']) {
+      const one = ingress({ annotations: { [`${prefix}/${name}`]: text } })
+      const snapshot = snapshotOf([settings, one])
+      const faults = predictSnippetFaults(snapshot, translateCluster(snapshot, options))
+      expect([answer(one, [settings], options) === 'allowed', faults.length === 0], name).toEqual([isValid, isValid])
+    }
+  })
 })

@@ -24,6 +24,7 @@ import { createNamespaceFilter, ownClass } from '../../read/translate/select.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { listOverlaps, overlapError } from './path-overlap.ts'
 import { regexWarnings } from './regex-warnings.ts'
+import { findCheckInsideIf } from './snippet-syntax.ts'
 import { standaloneChecks, strictPathError } from './standalone-checks.ts'
 
 /** The admission webhook's decision on one object. */
@@ -90,12 +91,23 @@ export function admitWithOwnershipCheck(
     const message = check({ ingress, options, settings })
     if (message !== undefined) return rejectWith(message)
   }
+  const snippetMessage = whyCheckMisplaced(ingress, options)
+  if (snippetMessage !== undefined) return rejectWith(snippetMessage)
   const ownershipMessage = options.hostOwnership
     ? ownershipError(buildIngressClaimant(ingress, options.annotationsPrefix))
     : undefined
   if (ownershipMessage !== undefined) return rejectWith(ownershipMessage)
   const ownPrevious = previous && isOfOwnClass(previous) ? previous : undefined
   return admitTranslated(snapshot, { ingress, previous: ownPrevious }, options, settings)
+}
+
+function whyCheckMisplaced({ metadata }: Ingress, { annotationsPrefix }: ControllerOptions): string | undefined {
+  for (const name of ['server-snippet', 'configuration-snippet', 'auth-snippet']) {
+    const key = `${annotationsPrefix}/${name}`
+    const error = findCheckInsideIf(metadata?.annotations?.[key] ?? '')
+    if (error !== undefined) return `metadata.annotations["${key}"]: ${error}; use return 403, or a location`
+  }
+  return undefined
 }
 
 /** Runs the checks that need the Ingress translated together with the others in the snapshot. */

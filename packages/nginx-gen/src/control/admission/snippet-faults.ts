@@ -20,7 +20,7 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import type { Model } from '../../read/model/model.ts'
 import { hostOf } from '../../read/translate/rule-parts.ts'
 import { firstConflict } from './snippet-conflicts.ts'
-import { extendsNginx, snippetContexts, syntaxErrorIn } from './snippet-syntax.ts'
+import { extendsNginx, findCheckInsideIf, snippetContexts, syntaxErrorIn } from './snippet-syntax.ts'
 
 /** Variables of the generated locations that snippets may read. */
 const generatedVariables = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
@@ -143,7 +143,7 @@ function snippetError(
   servedIngresses: readonly Ingress[],
   { settings, options }: Model,
 ): string | undefined {
-  if (extendsNginx(settings)) return undefined
+  if (extendsNginx(settings)) return findCheckInsideIf(text)
   // `renderUserSnippet` rewrites the directives of the set-misc module to Lua, as it does when nginx.conf is rendered.
   const { value, problems } = parseConfig(renderUserSnippet(text).text)
   const syntaxError = problems[0]?.message ?? syntaxErrorIn(context, value)

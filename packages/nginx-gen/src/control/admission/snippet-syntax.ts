@@ -4,6 +4,7 @@ import { checkConfig } from '../../language/syntax/check.ts'
 import { block, type ConfigTree } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
+import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 
 /** The snippet annotations and ConfigMap keys that are checked, each with its enclosing blocks, outermost first. */
@@ -28,6 +29,17 @@ export function syntaxErrorIn(context: readonly string[], directives: ConfigTree
   return checkConfig(tree)[0]?.message
 }
 
+/**
+ * Returns an error if a snippet has an access check inside `if`. No module makes that valid, and the rejected Ingress
+ * would answer 503 because it has a protection.
+ */
+export function findCheckInsideIf(text: string): string | undefined {
+  const check = flattenDirectives(snippetDirectives(text))
+    .flatMap(({ name, children }) => (name === 'if' ? (children ?? []) : []))
+    .find(({ name }) => /^(?:allow|deny|auth_basic|auth_request)$/.test(name))
+  return check && `directive ${check.name} is not allowed in if`
+}
+
 /** The directives of modules that only some images have, or whose syntax differs between their versions. */
 const moduleDirectives: readonly RegExp[] = [
   /^(?:opentelemetry|opentracing|otel_|datadog|instana_|jaeger_|zipkin_|influxdb)/,
@@ -43,7 +55,8 @@ const moduleDirectives: readonly RegExp[] = [
  */
 export function findSnippetSyntaxError(key: string, text: string, settings: Settings): string | undefined {
   const context = Object.hasOwn(snippetContexts, key) ? snippetContexts[key] : undefined
-  if (context === undefined || extendsNginx(settings)) return undefined
+  if (context === undefined) return undefined
+  if (extendsNginx(settings)) return findCheckInsideIf(text)
   const { value, problems } = parseConfig(renderUserSnippet(text).text)
   return problems[0]?.message ?? syntaxErrorIn(context, withoutModuleDirectives(value))
 }
