@@ -42,6 +42,7 @@ export { namesUnderWildcardAliases } from './generate/routing/hosts/alias-certif
 export type { ReloadCause } from './generate/shared-memory/reload-causes.ts'
 export { readHostClaimants, translateCluster } from './generate/translate-cluster.ts'
 export { defaultSecurityLevel, securityLevelIn } from './language/encoding/security-level.ts'
+export { lua } from './language/syntax/node.ts'
 export { coreRulesDifferenceFor } from './language/values/core-rules.ts'
 export { bytesOf } from './language/values/values.ts'
 export { streamScript } from './lua/stream-router.ts'

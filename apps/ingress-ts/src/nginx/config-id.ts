@@ -9,13 +9,14 @@ import { join } from 'node:path'
 import { text as readBody } from 'node:stream/consumers'
 import { systemClock } from '@kubewire/daemon-kit'
 import { block, directive, list, literal, printConfig } from '@kubewire/nginx-gen'
+import { lua } from '@kubewire/nginx-gen/internal'
 
 const idSocketPath = (runDir: string): string => join(runDir, 'control/id.sock')
 /**
  * Matches the `server` block that `withConfigId` inserts, and captures its ID. The two `.*` lines are `listen` and
- * `access_log`.
+ * `access_log`, and a Lua block may follow.
  */
-const idServerPattern = /^server \{\n.*\n.*\n *return 200 "?configuration-([0-9a-f]+)"?;\n\}\n/m
+const idServerPattern = /^server \{\n.*\n.*\n *return 200 "?configuration-([0-9a-f]+)"?;\n(?: .*\n)*\}\n/m
 
 /** Inserts a `server` block with a new ID into the text of nginx.conf. */
 export function withConfigId(text: string, runDir: string): { readonly text: string; readonly id: string } {
@@ -28,6 +29,8 @@ export function withConfigId(text: string, runDir: string): { readonly text: str
       directive('listen', list('', 'unix:', literal(idSocketPath(runDir)))),
       directive('access_log', 'off'),
       directive('return', 200, `configuration-${id}`),
+      // Of the checks that an `http-snippet` can add, only this one would run before `return`.
+      ...(/^ +server_rewrite_by_lua_block \{/m.test(text) ? [lua('server_rewrite_by_lua_block', 'return')] : []),
     ],
   )
   return { id, text: text.replace(/^http \{\n/m, (start) => start + printConfig([server])) }

@@ -14,6 +14,7 @@ import { hasLua } from '../../read/flags/form.ts'
 import { hasSafeAioThreads } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { ServerNamePattern } from '../../read/model/server.ts'
+import { renderHttpSnippetOptOut } from './http-snippet-opt-out.ts'
 import { listenArgument } from './listeners.ts'
 import { renderErrorLog, renderHttpLogs } from './logs.ts'
 import { renderRealIp } from './real-ip.ts'
@@ -95,6 +96,7 @@ function renderControlServer({ model: { settings, options }, paths }: RenderMode
   return renderLuaControlServer(paths.controlSocket, [
     ...renderModsecurityOptOut(settings, options),
     ...renderErrorPageOptOut(settings),
+    ...renderHttpSnippetOptOut(settings, options),
   ])
 }
 
