@@ -1,5 +1,6 @@
 // The HTTP/2 connections to one DNS-over-HTTPS upstream. Queries share the oldest connection that has a free stream.
 // Another one is opened when all have reached the upstream's limit of streams, so that unanswered queries delay no others.
+// If the upstream refuses it, no further one is opened for as long as the oldest lasts.
 
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
@@ -20,7 +21,10 @@ interface Connection {
   requestCount: number
   hasAnswered: boolean
   isOpen?: true
-  hasFailedToOpen?: true
+  /** Set if the handshake failed, or the upstream closed the connection before its first answer. */
+  isRefused?: true
+  /** Set if the upstream has refused a further connection while this one was the oldest. */
+  forbidsFurther?: true
 }
 
 type Send = (session: ClientHttp2Session | undefined) => Promise<DohResponse>
@@ -52,9 +56,12 @@ export class HttpsSessions {
       const response = await this.useConnection(connection, send)
       const isRefused = connection !== oldest && (response.status === 429 || response.status === 503)
       if (!isRefused || !this.usable.has(oldest)) return response
+      // The upstream counts requests, so those of any further connection would make it refuse those of the oldest.
+      for (const further of this.usable) if (further !== oldest) this.retire(further)
     } catch (cause) {
-      if (!connection.hasFailedToOpen || !this.usable.has(oldest)) throw cause
+      if (!connection.isRefused || !this.usable.has(oldest)) throw cause
     }
+    oldest.forbidsFurther = true
     oldest.requestCount++
     return this.useConnection(oldest, send)
   }
@@ -90,6 +97,7 @@ export class HttpsSessions {
     } catch (cause) {
       if (session === undefined) throw cause
       const isLost = session.closed || session.destroyed
+      if (isLost && !connection.hasAnswered) connection.isRefused = true
       // After a timeout the connection may be dead.
       if (isLost || cause instanceof TimeoutError) this.usable.delete(connection)
       throw isLost && isReused && !(cause instanceof TimeoutError) ? new StaleConnectionError(cause) : cause
@@ -103,7 +111,8 @@ export class HttpsSessions {
 
   private choose(options: ExchangeOptions): Connection {
     for (const connection of this.usable) if (connection.requestCount < connection.streamLimit) return connection
-    if (this.usable.size < maxConnections) return this.connect(options)
+    const [oldest] = this.usable
+    if (this.usable.size < maxConnections && !oldest?.forbidsFurther) return this.connect(options)
     return [...this.usable].reduce((best, other) => (other.requestCount < best.requestCount ? other : best))
   }
 
@@ -113,7 +122,7 @@ export class HttpsSessions {
     )
     const connection: Connection = { session, streamLimit: this.streamLimit, requestCount: 0, hasAnswered: false }
     session.catch(() => {
-      connection.hasFailedToOpen = true
+      connection.isRefused = true
       this.usable.delete(connection)
     })
     this.usable.add(connection)

@@ -345,12 +345,51 @@ describe('the HTTP/2 connections to an upstream', () => {
     expect(await ask(answer)).toBe(result)
   })
 
-  it('send a query only once if it fails on a further connection', async () => {
+  it('send a query only once if a further connection resets its stream', async () => {
     const { ask } = await start(2)
     await ask()
     const { held } = hold(ask, 2)
     await vi.waitUntil(() => held.length === 2, 20_000)
-    expect(await ask((_response, { socket }) => socket.destroy(), { timeoutMs: 5000 })).toBe('EOF')
+    const reset = ({ stream }) => stream.on('error', () => {}).close(constants.NGHTTP2_INTERNAL_ERROR)
+    expect([await ask(reset), await ask()]).toEqual([expect.stringContaining('INTERNAL_ERROR'), 'reply'])
+  })
+
+  it.each([
+    ['closes it after the handshake', (session) => session.destroy()],
+    [
+      'answers 429 on it',
+      (session) => session.on('stream', (stream) => stream.respond({ ':status': 429 }, { endStream: true })),
+    ],
+  ])('open no further one after the upstream %s, until the oldest ends', async (_, refuse) => {
+    const { ask, server, sockets } = await start(2)
+    const sessions = []
+    server.on('session', (session) => sessions.push(session))
+    await ask()
+    // The refused connection must not get the server's own handler of requests.
+    const onSession = (session) => refuse(session.removeAllListeners('stream'))
+    server.on('session', onSession)
+    const { held, results } = hold(ask, 2)
+    await vi.waitUntil(() => held.length === 2, 20_000)
+    const waiting = ask()
+    await vi.waitUntil(() => sockets[1]?.destroyed, 20_000)
+    for (const response of held) response.end(reply)
+    const burst = await Promise.all([waiting, ...Array.from({ length: 9 }, () => ask())])
+    expect([new Set([...(await results), ...burst]), sockets.length]).toEqual([new Set(['reply']), 2])
+
+    server.off('session', onSession)
+    await new Promise((resolve) => sessions[0].close(resolve))
+    const silent = hold(ask, 2)
+    await vi.waitUntil(() => silent.held.length === 2, 20_000)
+    expect(await ask()).toBe('reply')
+  })
+
+  it('keep using two if the upstream refuses a third', async () => {
+    const { ask, server } = await start(1)
+    server.maxConnections = 2
+    await ask()
+    await Promise.all(Array.from({ length: 9 }, () => ask()))
+    const { held } = hold(ask, 2)
+    await expect.poll(() => held.length, { timeout: 20_000 }).toBe(2)
   })
 
   it('do not include an idle one that is closing', async () => {
