@@ -103,8 +103,10 @@ async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<num
     ...(await cleanUpEverything({ monitor, netlink: openNftNetlink(monitor) }).catch(toCleanupFailures)),
     ...(await createIpvsCleanup(configuration)()),
   ]
-  for (const { reason, isUnreferenced } of failures)
+  for (const { reason, isUnreferenced, isInUse } of failures)
     if (isUnreferenced) log.warn('Removed the jumps, but not the unused KUBE- chains', { err: reason })
+    else if (isInUse)
+      log.error('Failed to remove an ipset; delete the rule that uses it, then run ipset destroy NAME', { err: reason })
     else log.error('Failed to remove some rules; run --cleanup again after fixing the cause', { err: reason })
   return mayLeaveActiveRules(failures) ? 1 : 0
 }
