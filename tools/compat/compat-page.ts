@@ -89,6 +89,12 @@ function printSums(sums: Omit<SuiteSums, 'suite'> | undefined): string {
   return `${sums.passed} of ${ran}${share}${sums.skipped > 0 ? `, ${sums.skipped} not runnable` : ''}`
 }
 
+/** The failures that are intended, by the way of running and the case file. */
+const knownReasons: Readonly<Record<string, string>> = {
+  'daemon proxy/conntrack-cleanup':
+    ', because it [keeps a UDP flow to another host](#improvements) on the number of a NodePort',
+}
+
 function printDetails(title: string, result: CompatResult | undefined): readonly string[] {
   const failing = Object.entries(result?.failing ?? {})
   // What follows the colon names fields of single assertions.
@@ -101,7 +107,7 @@ function printDetails(title: string, result: CompatResult | undefined): readonly
   return [
     `### ${title[0]?.toUpperCase()}${title.slice(1)}: what does not pass`,
     '',
-    ...failing.map(([file, count]) => `- \`${file}\`: ${count} failed`),
+    ...failing.map(([file, count]) => `- \`${file}\`: ${count} failed${knownReasons[`${title} ${file}`] ?? ''}`),
     ...[...reasons].map(([reason, count]) => `- not runnable, ${count} assertions: ${reason}`),
     '',
   ]
