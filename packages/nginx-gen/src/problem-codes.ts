@@ -26,6 +26,7 @@ export const nginxProblemCodes = {
   NGX_CONFLICT: 'Two Ingresses define the same host and path; the older one wins.',
   NGX_DESTINATION:
     'An ExternalName Service resolves to an address that tenants may not reach; the address is not used.',
+  NGX_EXTENSION: 'The Ingress was rejected: an extension of ingress-ts throws for its annotations.',
   NGX_GATEWAY: 'A Gateway API object has a condition that reports trouble; the message gives its reason and effect.',
   NGX_HOST_OWNED: 'A host or alias belongs to another namespace; the Ingress is served without it.',
   NGX_INGRESS_NOT_SELECTED:

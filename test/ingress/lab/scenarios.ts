@@ -15,6 +15,7 @@ import { observeMigration } from './migration/observe.ts'
 import { missingInputScenarios } from './missing-inputs.ts'
 import { moveScenarios } from './move-to-gateway.ts'
 import { oldWorkerScenarios } from './old-workers.ts'
+import { outageScenarios } from './outages.ts'
 import { postgres } from './postgres.ts'
 import { routeDataScenarios } from './route-data.ts'
 import { routeHeaderScenarios } from './route-headers.ts'
@@ -54,6 +55,7 @@ export const scenarios = {
   ...withoutReloadScenarios,
   ...moveScenarios,
   ...oldWorkerScenarios,
+  ...outageScenarios,
   ...sessionScenarios,
   ...keyMaterialScenarios,
   ...tlsNameScenarios,

@@ -175,14 +175,13 @@ function createFailureReporter(context: ReporterContext): FailureReporter {
 
 function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pipeline, entry: QuarantineEntry): void {
   const { key, reason: message } = entry
-  const recordEvent = (object: KubeObject, why: string): void =>
-    events.record({
-      object,
-      type: 'Warning',
-      reason: 'Quarantined',
-      message: `nginx rejected the resulting configuration: ${why}`,
-    })
-  if (entry.kind === 'ingress') {
+  const recordEvent = (object: KubeObject, why: string, what = 'nginx rejected the resulting configuration'): void =>
+    events.record({ object, type: 'Warning', reason: 'Quarantined', message: `${what}: ${why}` })
+  if (entry.kind === 'ingress' && entry.rejectedVersions[0]?.extension !== undefined) {
+    const { outcome } = entry
+    log.error(`Ingress is quarantined until it or the extension changes, ${outcome}`, { ingress: key, message })
+    recordEvent(entry.ingress, `${message}; ${outcome}`, 'the Ingress is rejected')
+  } else if (entry.kind === 'ingress') {
     const { outcome } = entry
     log.error(`Ingress is quarantined until nginx accepts it, ${outcome}`, { ingress: key, message })
     recordEvent(entry.ingress, `${message}; ${outcome}`)

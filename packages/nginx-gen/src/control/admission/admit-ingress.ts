@@ -8,7 +8,10 @@
 
 import { type ClusterSnapshot, type Ingress, keyOf, objectKey, type Problem } from '@kubewire/kube-model'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
+import { renderLocationSettings } from '../../generate/nginx-conf/location.ts'
+import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
+import { buildRenderModel } from '../../generate/nginx-conf/render-model.ts'
 import { readHostClaimants, translateCluster } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
 import { printConfig } from '../../language/syntax/print.ts'
@@ -19,6 +22,8 @@ import { parseSettings } from '../../read/config-map/parse.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/extended-options.ts'
+import { ExtensionRenderError, usesExtension } from '../../read/model/extension-error.ts'
+import type { Model } from '../../read/model/model.ts'
 import { findInvalidField } from '../../read/translate/inspect-ingress.ts'
 import { createNamespaceFilter, ownClass } from '../../read/translate/select.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
@@ -138,6 +143,10 @@ function admitTranslated(
   const servers = model.servers.filter(({ locations }) =>
     locations.some(({ route }) => route.ingress && isRefTo(route.ingress, ingress)),
   )
+  const extensionError = usesExtension(ingress, options)
+    ? whyExtensionThrows(ingress, { ...model, servers })
+    : undefined
+  if (extensionError !== undefined) return rejectWith(extensionError)
   // The controller's extension may use the directives of any nginx module, so only `nginx -t` can check those.
   const renderOptions = options.hasExtension ? { ...model.options, extraFamilies: [] } : model.options
   const tree = renderConfig({ ...model, servers, options: renderOptions })
@@ -154,6 +163,21 @@ function admitTranslated(
     ...regexWarnings(model, ingress),
   ]
   return { ...allowWith(warnings), configBytes }
+}
+
+/** Renders only the locations of `ingress`, so that a stored Ingress on the same host does not reject it. */
+function whyExtensionThrows(ingress: Ingress, model: Model): string | undefined {
+  const render = buildRenderModel(model, defaultConfigPaths, /* previous */ undefined, /* hoists */ false)
+  try {
+    for (const server of model.servers)
+      for (const location of server.locations)
+        if (location.route.ingress && isRefTo(location.route.ingress, ingress))
+          renderLocationSettings(location, server, render)
+    return undefined
+  } catch (error) {
+    if (error instanceof ExtensionRenderError) return error.message
+    throw error
+  }
 }
 
 /** Translates the cluster with this version of the Ingress. The caller checks host ownership. */

@@ -79,13 +79,16 @@ function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: Stag
 
 /**
  * Reports whether the inputs of a quarantined Ingress are unchanged: the objects that its rejected versions refer to,
- * and the other Ingresses on its hosts. A change to a referenced object is detected by parsing the version again and
- * comparing its annotation values (`features`). These reads also make the pipeline choose again when an input changes.
+ * the other Ingresses on its hosts, and an extension that threw for it. A change to a referenced object is detected by
+ * parsing the version again and comparing its annotation values (`features`). These reads also make the pipeline choose
+ * again when an input changes.
  */
 function hasSameInputs(
   { rejectedVersions, ingressesSharingHosts }: QuarantinedIngress,
-  { ingressReader, snapshot }: PipelineSettings,
+  { ingressReader, snapshot, extension }: PipelineSettings,
 ): boolean {
+  if (rejectedVersions.some((version) => version.extension !== undefined && version.extension !== extension))
+    return false
   const hasSameFeatures = (parsed: ParsedIngress): boolean =>
     deepEqual(ingressReader(parsed.ingress, /* isLastGood */ true).features, parsed.features)
   const isUnchanged = (other: Ingress): boolean =>

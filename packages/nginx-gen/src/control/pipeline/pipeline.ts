@@ -16,7 +16,15 @@
 // An Ingress or setting that nginx rejects is *quarantined* until it or its inputs change. Where possible, it is
 // replaced by its *last good* version, the last one that nginx accepted.
 
-import { deepEqual, type Ingress, keyOf, type ObjectKey, type Problem, type WithProblems } from '@kubewire/kube-model'
+import {
+  deepEqual,
+  type Ingress,
+  keyOf,
+  type ObjectKey,
+  objectKey,
+  type Problem,
+  type WithProblems,
+} from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -30,6 +38,7 @@ import { whyHostClaimsRejected } from '../../read/claims/ownership.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { chooseConfigForm } from '../../read/flags/form.ts'
 import { defaultExtendedOptions, optionsOfExtension } from '../../read/model/extended-options.ts'
+import { ExtensionRenderError, usesExtension } from '../../read/model/extension-error.ts'
 import type { Model } from '../../read/model/model.ts'
 import { cipherSettingsOf } from '../../read/translate/certificate-store.ts'
 import { translateBase } from '../../read/translate/model-parts.ts'
@@ -172,8 +181,11 @@ export class Pipeline {
     this.#settingStage.dirtyKeys.add('')
   }
 
-  /** Recomputes the marked cells. It throws only if an extension throws. */
-  update(): void {
+  /**
+   * Recomputes the marked cells. An Ingress for whose annotations the extension throws is quarantined, and passed to
+   * `onQuarantined`. Any other exception of the extension is thrown.
+   */
+  update(onQuarantined?: (entry: QuarantineEntry) => void): void {
     this.#model = undefined
     // The session rules depend on these tables. The quarantine can change them without a call to `markChanged`, so
     // compare their versions before and after the run.
@@ -184,7 +196,7 @@ export class Pipeline {
       this.#baseConfigStages.baseConfigs,
     ]
     const versions = tables.map(({ version }) => version)
-    this.#graph.run()
+    this.#runGraph(onQuarantined)
     const hasTableChanged = tables.some(({ version }, index) => version !== versions[index])
     if (this.#hasNewObjects || hasTableChanged) this.#sessionRules = undefined
     this.#hasNewObjects = false
@@ -200,6 +212,34 @@ export class Pipeline {
       this.#graph.run()
     }
     this.quarantine.forgetUnused()
+  }
+
+  /** Each repetition rules out a version of an Ingress, so the loop ends. */
+  #runGraph(onQuarantined?: (entry: QuarantineEntry) => void): void {
+    const { quarantine } = this
+    for (;;) {
+      try {
+        this.#graph.run()
+        break
+      } catch (error) {
+        const entry = error instanceof ExtensionRenderError ? this.#buildExtensionEntry(error) : undefined
+        if (entry === undefined) {
+          quarantine.addedInUpdate.clear()
+          throw error
+        }
+        quarantine.add(entry)
+        quarantine.addedInUpdate.add(entry)
+        onQuarantined?.(entry)
+      }
+    }
+    quarantine.addedInUpdate.clear()
+  }
+
+  #buildExtensionEntry({ ingress, message }: ExtensionRenderError): QuarantineEntry | undefined {
+    const key = objectKey(ingress.namespace, ingress.name)
+    const version = this.outputs.ingressesToTranslate.get(key)?.parsed.ingress
+    if (version === undefined || !usesExtension(version, this.settings.context.options)) return undefined
+    return this.createQuarantineEntryBuilder()(key, message, this.extension)[0]
   }
 
   /**
@@ -218,16 +258,24 @@ export class Pipeline {
    * Returns a function that builds the quarantine entry for an Ingress that nginx has rejected. The function uses the
    * versions that are translated at the time of this call, even if the pipeline is updated later.
    */
-  createQuarantineEntryBuilder(): (key: string, reason: string) => readonly QuarantineEntry[] {
+  createQuarantineEntryBuilder(): (
+    key: string,
+    reason: string,
+    extension?: NamedExtension,
+  ) => readonly QuarantineEntry[] {
     const chosenIngresses = new Map(this.outputs.ingressesToTranslate.entries())
     const { quarantine } = this
-    return (key, reason) =>
-      buildQuarantineEntry(key, reason, {
-        chosenIngresses,
-        quarantine,
-        settings: this.settings,
-        groups: this.#ingressStages.groups,
-      })
+    return (key, reason, extension) =>
+      buildQuarantineEntry(
+        key,
+        { reason, extension },
+        {
+          chosenIngresses,
+          quarantine,
+          settings: this.settings,
+          groups: this.#ingressStages.groups,
+        },
+      )
   }
 
   /** Reports whether any cell depends on an object. */

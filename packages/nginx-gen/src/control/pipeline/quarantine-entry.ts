@@ -1,7 +1,8 @@
-// Builds the quarantine entry for an Ingress that nginx has rejected. The entry lists the rejected versions, so that the
-// next update tries another (fallback-versions.ts). If none is left, the Ingress is not served at all.
+// Builds the quarantine entry for an Ingress that nginx has rejected, or for which an extension has thrown. The entry
+// lists the rejected versions, so that the next update tries another (fallback-versions.ts). If none is left, the
+// Ingress is not served at all.
 
-import type { Quarantine, QuarantineEntry } from '../quarantine/quarantine.ts'
+import type { Quarantine, QuarantinedIngress, QuarantineEntry } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { chooseFallback, describeFallback } from './fallback-versions.ts'
 import type { IngressGroups } from './ingress-groups.ts'
@@ -21,7 +22,7 @@ interface EntrySources {
 /** Returns the entry as a list of one, or an empty list if the Ingress is not in `chosenIngresses`. */
 export function buildQuarantineEntry(
   key: string,
-  reason: string,
+  { reason, extension }: Pick<QuarantinedIngress['rejectedVersions'][number], 'reason' | 'extension'>,
   { chosenIngresses, quarantine, settings, groups }: EntrySources,
 ): readonly QuarantineEntry[] {
   const chosen = chosenIngresses.get(key)
@@ -30,13 +31,13 @@ export function buildQuarantineEntry(
   const earlierEntry = quarantine
     .list('ingress')
     .find((entry) => entry.key === key && isSameIngress(entry.ingress, ingress))
-  const rejectedVersions = [...(earlierEntry?.rejectedVersions ?? []), { version, parsed, reason }]
+  const rejectedVersions = [...(earlierEntry?.rejectedVersions ?? []), { version, parsed, reason, extension }]
 
   // The last good version is next in the order only after `wanted`.
   const lastGood = version === 'wanted' ? quarantine.lastGoodIngress(ingress, settings.context) : undefined
   // If the Ingress has not changed since nginx accepted it, a change elsewhere has broken both versions.
   const isLastGoodRejected = lastGood !== undefined && isSameIngress(lastGood, ingress)
-  if (isLastGoodRejected) rejectedVersions.push({ version: 'last-good', parsed, reason })
+  if (isLastGoodRejected) rejectedVersions.push({ version: 'last-good', parsed, reason, extension })
   const fallback = chooseFallback(ingress, rejectedVersions, { quarantine, settings })
 
   // The other Ingresses on the same hosts. A change to one of them releases the entry.

@@ -35,6 +35,8 @@ export interface QuarantinedIngress {
     readonly version: IngressVersion
     readonly parsed: ParsedIngress
     readonly reason: string
+    /** Set if nginx never saw the version, because this extension threw for it. */
+    readonly extension?: NamedExtension | undefined
   }[]
   readonly servesLastGood: boolean
   /** What is served or closed instead, for messages. */
@@ -75,6 +77,11 @@ export class Quarantine {
   } = { ingresses: new Map(), tlsSecrets: new Map(), settings: {}, extension: undefined }
   /** The entries by `<kind> <key>`. For a content, that string also names the input that the graph tracks. */
   readonly #entries = new Map<string, QuarantineEntry>()
+  /**
+   * The entries that the running update of the pipeline has added. It must not release them again, although an
+   * extension's values may differ each time that they are read.
+   */
+  readonly addedInUpdate: Set<QuarantineEntry> = new Set()
   readonly #usedContentKeys = new Set<string>()
   readonly #graph: Graph
   readonly #onChange: (entry: QuarantineEntry) => void
@@ -119,7 +126,7 @@ export class Quarantine {
     const entry = this.#entries.get(`ingress ${key}`) as OfKind<'ingress'> | undefined
     if (entry === undefined) return undefined
     const isUnchanged = current !== undefined && isSameIngress(entry.ingress, current)
-    if (isUnchanged && hasSameInputs(entry)) return entry
+    if (isUnchanged && (hasSameInputs(entry) || this.addedInUpdate.has(entry))) return entry
     this.#entries.delete(`ingress ${key}`)
     return undefined
   }

@@ -6,6 +6,7 @@
 
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
+import type { QuarantineEntry } from '../quarantine/quarantine.ts'
 import { addedEntries } from './pending.ts'
 import type { RetestScheduler } from './retries.ts'
 import type { SyncEffects } from './sync-port.ts'
@@ -92,12 +93,35 @@ export class PipelineUpdater {
   }
 
   #updateOnce(): void {
+    const pipeline = this.#pipeline
+    const added: QuarantineEntry[] = []
+    const update = (): void => pipeline.update((entry) => added.push(entry))
     try {
-      this.#pipeline.update()
+      update()
+      this.#throwIfExtensionDropsIngresses()
     } catch (error) {
       const isReverted = this.revertExtension(error instanceof Error ? error.message : String(error))
       if (!isReverted) throw error
-      this.#pipeline.update()
+      update()
+    } finally {
+      for (const entry of added)
+        if (pipeline.quarantine.current(entry) === entry) this.#effects.report({ kind: 'quarantined', entry })
     }
+  }
+
+  /** A new version of the extension that throws for several served Ingresses is more likely at fault than they are. */
+  #throwIfExtensionDropsIngresses(): void {
+    const { quarantine, settings } = this.#pipeline
+    if (this.unacceptedExtension() === undefined || quarantine.lastGood.extension === undefined) return
+    const ofRender = quarantine
+      .list('ingress')
+      .flatMap(({ rejectedVersions }) => rejectedVersions)
+      .flatMap(({ version, extension, reason }) => (version === 'last-good' && extension !== undefined ? reason : []))
+    const ofResolve = [...quarantine.lastGood.ingresses.values()].flatMap(
+      (ingress) =>
+        settings.ingressReader(ingress, true).problems.find(({ code }) => code === 'NGX_EXTENSION')?.message ?? [],
+    )
+    const messages = [...ofRender, ...ofResolve]
+    if (messages.length > 1) throw new Error(`it throws for ${messages.length} served Ingresses: ${messages[0]}`)
   }
 }

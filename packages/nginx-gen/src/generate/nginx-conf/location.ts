@@ -26,9 +26,9 @@ import { redirect as redirectFamily } from '../../read/annotations/redirect.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
 import { hasLua, tracksOpenSessions } from '../../read/flags/form.ts'
-import { type Family, featureOf, type RenderContext } from '../../read/model/annotation.ts'
+import { featureOf, type RenderContext } from '../../read/model/annotation.ts'
 import { backendLabel, defaultBackendName } from '../../read/model/backend.ts'
-import type { FeatureValues, Location } from '../../read/model/location.ts'
+import type { Location } from '../../read/model/location.ts'
 import {
   type HostRedirect,
   type LocationSection,
@@ -38,6 +38,7 @@ import {
 import type { Server } from '../../read/model/server.ts'
 import { renderHealthException } from '../../read/translate/apply-denial.ts'
 import { withConnectionPool } from './connection-pools.ts'
+import { renderExtension } from './extension-outputs.ts'
 import { renderFastcgiHeaders } from './fastcgi-headers.ts'
 import { withoutInherited } from './inherit.ts'
 import { settingsKeyOf } from './location-settings-key.ts'
@@ -100,11 +101,7 @@ export function renderLocationSettings(location: Location, server: Server, rende
  * Logs, Rewrite.AppRoot).
  */
 function renderDeniedSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
-  const outputs = renderFamilies(
-    location.features,
-    buildRenderContext(location, server, render),
-    render.model.options.extraFamilies,
-  )
+  const outputs = renderFamilies(buildRenderContext(location, server, render), render)
   const hostRedirects = outputs.filter((output) => output.kind === 'host-redirect')
   const logs = outputs.flatMap((output) => (output.kind === 'location' && output.slot === 'logs' ? output.nodes : []))
   // The snippet's error page could pass the requests of a denial to a backend. nginx never generates status 306.
@@ -131,7 +128,7 @@ function renderSettingsUncached(location: Location, server: Server, render: Rend
   const outputs = [
     // Records each request, so that the controller can close it if it is still open when newer rules would deny it.
     ...renderSessionRecord(context),
-    ...renderFamilies(location.features, context, render.model.options.extraFamilies),
+    ...renderFamilies(context, render),
   ]
   // `resolveSnippetConflicts` drops generated directives that a snippet sets again.
   const { body, http } = withConnectionPool(
@@ -172,12 +169,9 @@ function locationBlock(location: Location, children: readonly ConfigNode[]): Con
  * Collects the output of every annotation family for a location, in registry order. Each item says in which block it
  * belongs.
  */
-function renderFamilies(
-  features: FeatureValues,
-  context: RenderContext,
-  extra: readonly Family<unknown>[],
-): readonly PlacedOutput[] {
-  const extensionOutputs = extra.flatMap((family) => family.render?.(featureOf(features, family), context) ?? [])
+function renderFamilies(context: RenderContext, { model }: RenderModel): readonly PlacedOutput[] {
+  const { features } = context.location
+  const extensionOutputs = renderExtension(context, model.options)
   const extended = { ...context, extensionOutputs }
   return [
     ...families.flatMap((family) => family.render?.(featureOf(features, family), extended) ?? []),

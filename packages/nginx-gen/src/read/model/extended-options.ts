@@ -10,15 +10,20 @@ export interface ExtendedOptions extends ControllerOptions {
   readonly extraFamilies: readonly Family<unknown>[]
   /** Whether an extension is loaded, even one that adds no families. */
   readonly hasExtension?: boolean
+  /** The file of the extension, for messages. */
+  readonly extensionFile?: string | undefined
 }
 
 /** The default options of ingress-nginx, without an extension. */
 export const defaultExtendedOptions: ExtendedOptions = { ...defaultControllerOptions, extraFamilies: [] }
 
 export function optionsOfExtension(
-  extension: { readonly families?: readonly Family<unknown>[] } | undefined,
-): Pick<ExtendedOptions, 'extraFamilies' | 'hasExtension'> {
-  return { extraFamilies: extension?.families ?? [], ...(extension && { hasExtension: true }) }
+  extension: { readonly families?: readonly Family<unknown>[]; readonly file?: string } | undefined,
+): Pick<ExtendedOptions, 'extraFamilies' | 'hasExtension' | 'extensionFile'> {
+  return {
+    extraFamilies: extension?.families ?? [],
+    ...(extension && { hasExtension: true, extensionFile: extension.file }),
+  }
 }
 
 export function hasExtension(options: ControllerOptions): boolean {

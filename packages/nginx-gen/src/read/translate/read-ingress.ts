@@ -6,7 +6,8 @@ import { type Ingress, refOf } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { canary } from '../annotations/canary.ts'
 import { listCaptureGroups } from '../annotations/captures.ts'
-import { featureOf } from '../model/annotation.ts'
+import { type Family, featureOf } from '../model/annotation.ts'
+import { describeExtensionError } from '../model/extension-error.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { markExtensionProtections } from '../protections/sources.ts'
 import { applyDenial } from './apply-denial.ts'
@@ -96,20 +97,44 @@ function resolveFeatures(
 ): FeatureValues {
   // Make the paths return 503 if the controller's ConfigMap has an access restriction that could not be applied.
   annotationParser.denyIfKeysUnapplied(context.unappliedKeys ?? [])
+  const { extraFamilies } = context.options
   const resolved: FamilyValues = annotationParser
     .annotatedFamilies()
-    .map((family) => [family.name, annotationParser.resolve(family)] as const)
-  const { extraFamilies } = context.options
+    .flatMap((family) =>
+      extraFamilies.includes(family)
+        ? resolveExtensionFamily(family, annotationParser, context)
+        : [[family.name, annotationParser.resolve(family)] as const],
+    )
   const values = [
     ...resolved,
     ...markExtensionProtections(resolved, cache.defaultFeatures, extraFamilies, annotationParser),
   ]
-  // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
-  const valuesJson = JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
+  const valuesJson = serializeValues(values)
   // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
   const resolvedBytes = annotationParser.isResultReusable() ? 0 : byteLength(valuesJson)
   annotationParser.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
   return internFeatures(values, valuesJson, context, cache)
+}
+
+/** If the family throws, or its value is not plain data, rejects the Ingress and returns no value. */
+function resolveExtensionFamily(
+  family: Family<unknown>,
+  annotationParser: IngressAnnotationParser,
+  { options }: ReadContext,
+): FamilyValues {
+  try {
+    const values: FamilyValues = [[family.name, annotationParser.resolve(family)]]
+    serializeValues(values)
+    return values
+  } catch (error) {
+    annotationParser.rejectForExtension(family, describeExtensionError(family, error, options))
+    return []
+  }
+}
+
+/** JSON would omit `undefined` values, so they are replaced to keep the text unambiguous as a cache key. */
+function serializeValues(values: FamilyValues): string {
+  return JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
 }
 
 /** Returns `defaultFeatures` overridden by `values`, as the same object for the same `valuesJson`. */

@@ -170,6 +170,14 @@ export class IngressAnnotationParser {
     return family.resolve(this.parseAnnotation, this.context)
   }
 
+  /** Rejects the Ingress because `family`, which belongs to an extension, has thrown for its annotations. */
+  rejectForExtension({ annotations }: Family<unknown>, message: string): void {
+    const present = annotations.filter(({ names }) => names.some((name) => this.#annotationNames.includes(name)))
+    // Any of them may be the cause, so each protective one counts as a protection.
+    this.rejectedAnnotations.push(...present)
+    for (const annotation of present.slice(0, 1)) this.#reject('NGX_EXTENSION', annotation, message)
+  }
+
   /**
    * Rejects the Ingress if an annotation exceeds `annotations-risk-level`, and warns about annotations that
    * ingress-nginx has removed.

@@ -1,0 +1,104 @@
+// Tests an extension that throws, from the change of an Ingress to what nginx serves.
+
+import { describe, expect, it } from 'vitest'
+import { backend, settingsConfigMap, simpleIngress, teaServiceObjects } from '../../fixtures/sync-objects.ts'
+import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
+import { createExtension } from '../../read/extension.ts'
+
+/** The annotation `docs-url` becomes a header. `toHost` runs in the function `step`. */
+function docsExtension(
+  step,
+  { toHost = (text) => new URL(text).host, protective = false, resolve = (text) => text } = {},
+) {
+  const { families } = createExtension(({ at, defineAnnotation, directive, literal, values }) => {
+    const value = values.textOf(/^.+$/, 'a URL')
+    const url = defineAnnotation({ names: ['docs-url'], risk: 'Low', value, invalid: 'ignore', protective })
+    const convert = (now, text, context) => (now === step && text !== undefined ? toHost(text, context) : text)
+    const header = (text) => at('response', directive('add_header', 'X-Docs', literal(text)))
+    const family = {
+      name: 'docs',
+      annotations: [url],
+      resolve: (read, context) => convert('resolve', read(url) && resolve(read(url)), context),
+      render: (text, context) => (text === undefined ? [] : [header(convert('render', text, context))]),
+    }
+    return { families: [family] }
+  })
+  return { file: 'docs.mjs', families }
+}
+
+const site = (name, url, options?) => simpleIngress(name, url === undefined ? {} : { 'docs-url': url }, options)
+const [good, bad] = ['https://docs.example.org/a', 'docs.example.org/a']
+const versions = ({ pipeline }) =>
+  Object.fromEntries(pipeline.outputs.ingressesToTranslate.entries().map(([key, one]) => [key.slice(5), one.version]))
+const messages = ({ reports }) =>
+  reports.flatMap(({ entry, problems = [], message }) => entry?.reason ?? message ?? problems.map((one) => one.message))
+
+function install(world, extension) {
+  world.pipeline.configure({}, { extension })
+  world.synchronizer.dispatch({ kind: 'changed' })
+  return world.runUntilIdle()
+}
+
+const start = (extension, ingresses, routes?) =>
+  install(new SyncSimulation([...teaServiceObjects, settingsConfigMap({}), ...ingresses], {}, routes), extension)
+
+describe.each(['resolve', 'render'])('an extension that throws in %s', (step) => {
+  it.each(['data', 'static'])('keeps the last good version and other updates, with --routes=%s', async (routes) => {
+    const world = await start(docsExtension(step), [site('a', good), site('b', good)], routes)
+    await world.put(site('a', bad), site('c', bad), ...backend('shop/tea', '10.9.9.1')).runUntilIdle()
+    expect(versions(world)).toEqual({ a: 'last-good', b: 'wanted' })
+    expect(JSON.stringify(world.nginx)).toContain('10.9.9.1')
+    expect(messages(world)).toEqual(Array(2).fill('the family docs of the extension docs.mjs throws "Invalid URL"'))
+    await world.put(site('a', good), site('c', good)).runUntilIdle()
+    expect(versions(world)).toEqual({ a: 'wanted', b: 'wanted', c: 'wanted' })
+  })
+
+  it('closes an Ingress that gains a protective annotation, also at the start', async () => {
+    const world = await start(docsExtension(step, { protective: true }), [site('a'), site('b', bad), site('c', good)])
+    await world.put(site('a', bad), site('c', bad)).runUntilIdle()
+    expect(versions(world)).toEqual({ a: 'denial', b: 'denial', c: 'last-good' })
+  })
+
+  it('serves the Ingress once a new version accepts its value', async () => {
+    const world = await start(docsExtension(step), [site('a', bad)])
+    await install(world, docsExtension(step, { toHost: String }))
+    expect(versions(world)).toEqual({ a: 'wanted' })
+  })
+
+  it.each([
+    { urls: [good, bad], served: { a: 'wanted' }, isReplaced: true },
+    { urls: [bad, bad], served: { a: 'wanted', b: 'wanted' }, isReplaced: false },
+  ])('replaces a version that serves $urls: $isReplaced', async ({ urls, served, isReplaced }) => {
+    const world = await start(docsExtension(step, { toHost: String }), [site('a', urls[0]), site('b', urls[1])])
+    const next = docsExtension(step)
+    await install(world, next)
+    expect([versions(world), world.pipeline.extension === next]).toEqual([served, isReplaced])
+    expect(messages(world)).toHaveLength(1)
+  })
+})
+
+let reads = 0
+it.each([
+  ['renders an undefined argument', docsExtension('render', { toHost: () => undefined })],
+  ['resolves a value that is not plain data', docsExtension('resolve', { toHost: () => 1n })],
+  ['resolves another value each time', docsExtension('render', { resolve: (text) => `${text}${reads++}` })],
+])('an extension that %s rejects only that Ingress', async (_, extension) => {
+  const world = await start(extension, [site('a', bad), site('b')])
+  expect([versions(world), world.pipeline.extension]).toEqual([{ b: 'wanted' }, extension])
+})
+
+it('an extension that throws for one path keeps the version without that path', async () => {
+  const toHost = (text, { location }) => new URL(location.route.path === '/new' ? bad : text).host
+  const world = await start(docsExtension('render', { toHost }), [site('a', good)])
+  await world.put(site('a', good, { path: '/new' })).runUntilIdle()
+  expect(versions(world)).toEqual({ a: 'last-good' })
+})
+
+it('an extension that throws for an Ingress without its annotations is replaced by the last good one', async () => {
+  const first = docsExtension('render')
+  const world = await start(first, [site('a', good), site('b')])
+  const render = (_, { location }) => (location.route.ingress === undefined ? [] : JSON.parse(''))
+  await install(world, { ...first, families: [{ ...first.families[0], render }] })
+  expect([versions(world), world.pipeline.extension]).toEqual([{ a: 'wanted', b: 'wanted' }, first])
+  expect(messages(world)).toHaveLength(1)
+})

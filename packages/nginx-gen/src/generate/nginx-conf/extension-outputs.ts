@@ -1,0 +1,27 @@
+// Runs the `render` functions of an extension's families for one location.
+
+import { printConfig } from '../../language/syntax/print.ts'
+import { featureOf, type RenderContext } from '../../read/model/annotation.ts'
+import type { ExtendedOptions } from '../../read/model/extended-options.ts'
+import { describeExtensionError, ExtensionRenderError } from '../../read/model/extension-error.ts'
+import type { PlacedOutput } from '../../read/model/placed-output.ts'
+import { renderHeaders } from './request-headers.ts'
+
+/** @throws ExtensionRenderError if a family throws for a location of an Ingress */
+export function renderExtension(context: RenderContext, options: ExtendedOptions): readonly PlacedOutput[] {
+  const { features, route } = context.location
+  return options.extraFamilies.flatMap((family) => {
+    try {
+      const outputs = [family.render?.(featureOf(features, family), context) ?? []].flat()
+      // A malformed argument, such as `literal(undefined)`, would throw only when all of nginx.conf is printed.
+      for (const output of outputs) {
+        if (output.kind === 'request-header') printConfig(renderHeaders([output], context.setHeader))
+        else if ('nodes' in output) printConfig(output.nodes)
+      }
+      return outputs
+    } catch (error) {
+      if (route.ingress?.kind !== 'Ingress') throw error
+      throw new ExtensionRenderError(route.ingress, describeExtensionError(family, error, options), error)
+    }
+  })
+}
