@@ -5,7 +5,7 @@ import http from 'node:http'
 import http2 from 'node:http2'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createDial } from './dial.ts'
 import { openHttp2Connection } from './http2.ts'
 
@@ -91,6 +91,16 @@ describe.each([
     await connection.closed
     expect(connection.canSend()).toBe(false)
   })
+})
+
+it('reports an HTTP/1.1 request as refused if Node closes the socket before it assigns it, as Node 24.24 may', async () => {
+  const { connection } = await start(http, openHttp1)
+  const { onSocket } = http.ClientRequest.prototype
+  const spy = vi.spyOn(http.ClientRequest.prototype, 'onSocket').mockImplementation(function (socket) {
+    onSocket.call(this, socket, Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' }))
+  })
+  onTestFinished(() => spy.mockRestore())
+  await expect(connection.send(request({ method: 'POST' }))).rejects.toHaveProperty('code', 'REFUSED_STREAM')
 })
 
 describe('an HTTP/2 response that has not been read yet', () => {

@@ -3,7 +3,7 @@
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http'
 import type { Socket } from 'node:net'
 import { abortError } from './cancellable.ts'
-import { connectionError, type HttpConnection, type WireRequest, type WireResponse } from './connection.ts'
+import { connectionError, errorCode, type HttpConnection, type WireRequest, type WireResponse } from './connection.ts'
 
 /** The headers and path prefix that are added to every request on the connection. */
 export interface Http1Target {
@@ -74,7 +74,16 @@ function sendRequest(agent: Agent, target: Http1Target, wireRequest: WireRequest
     request.setTimeout(idleTimeoutMs, () => {
       if (!response?.complete) request.destroy(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`))
     })
-    request.on('error', reject)
+    // Node writes nothing before it assigns the socket. Node 24.24 closes one that has unread bytes instead, even if
+    // they are only TLS session tickets.
+    let hasSocket = false
+    request.once('socket', () => {
+      hasSocket = true
+    })
+    request.on('error', (error) => {
+      const isUnsent = !hasSocket && errorCode(error) === 'ECONNRESET'
+      reject(isUnsent ? connectionError('REFUSED_STREAM', 'the connection closed before the request was sent') : error)
+    })
     request.once('response', (message) => {
       // The reader of the body receives any error. This listener prevents an uncaught exception before reading starts.
       response = message.on('error', () => undefined)

@@ -44,8 +44,8 @@ export class HttpConnectionPool {
   }
 
   /**
-   * Resolves when the response headers arrive. Retries only when that is safe: after a refused stream, or after a reset
-   * of a GET on a reused connection.
+   * Resolves when the response headers arrive. Retries only when that is safe: after a request that the server
+   * did not process, or after a reset of a GET on a reused connection.
    */
   async send(request: WireRequest): Promise<WireResponse> {
     for (let retries = 0; ; retries++) {
