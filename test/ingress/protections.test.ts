@@ -141,7 +141,7 @@ const servedVersion = ({ pipeline }) => pipeline.outputs.ingressesToTranslate.ge
 async function versionAfterUpdate(source, objects) {
   const controller = await start(source)
   await controller.replace(objects)
-  expect(servedVersion(controller)).toMatch(/^(?:denial|last-good)$/)
+  expect(servedVersion(controller)).toMatch(/^(?:closed|last-good)$/)
   return servedVersion(controller)
 }
 
@@ -156,13 +156,13 @@ const manifestsOf = (source) =>
 /** Each user reports whether it keeps an anonymous client at 192.0.2.1 away from /admin. */
 const users = {
   async rejection(source) {
-    return servedVersion(await start(source, rejected)) === 'denial'
+    return servedVersion(await start(source, rejected)) === 'closed'
   },
   async quarantine(source) {
-    return (await versionAfterUpdate(unprotected(source), objectsOf(source, quarantined))) === 'denial'
+    return (await versionAfterUpdate(unprotected(source), objectsOf(source, quarantined))) === 'closed'
   },
   async rejectedUpdate(source) {
-    return (await versionAfterUpdate(unprotected(source), objectsOf(source, rejected))) === 'denial'
+    return (await versionAfterUpdate(unprotected(source), objectsOf(source, rejected))) === 'closed'
   },
   async reload(source) {
     const controller = await start(unprotected(source))
@@ -236,9 +236,9 @@ describe('a rejected update', () => {
   const sourceWith = (annotations) => ({ annotations, extension: staffExtension('refuse') })
 
   it.each([
-    [{}, { 'staff-only': 'maybe' }, 'denial'],
-    [{}, { ...basic, 'auth-type': 'maybe' }, 'denial'],
-    [{}, { 'auth-tls-secret': 'no name' }, 'denial'],
+    [{}, { 'staff-only': 'maybe' }, 'closed'],
+    [{}, { ...basic, 'auth-type': 'maybe' }, 'closed'],
+    [{}, { 'auth-tls-secret': 'no name' }, 'closed'],
     [{ 'auth-tls-secret': 'shop/users' }, { 'auth-tls-secret': 'no name' }, 'last-good'],
     [{ 'staff-only': 'true' }, { 'staff-only': 'maybe' }, 'last-good'],
     [{ 'staff-only': 'false' }, { 'staff-only': 'false', ...rejected }, 'last-good'],
@@ -252,7 +252,7 @@ describe('a rejected update', () => {
   })
 
   it.each([
-    [allowlist, 'denial'],
+    [allowlist, 'closed'],
     [{}, 'last-good'],
   ])('with a forbidden path and %o is served as %s', async (annotations, version) => {
     const update = ingress('shop', 'admin', annotations, { host, paths: ['/admin', '/etc/passwd'] })

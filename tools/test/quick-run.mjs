@@ -84,7 +84,7 @@ export const slowUnitTests = [
   'packages/nginx-gen/src/generate/routing/render-routed.test.ts',
   'packages/nginx-gen/src/generate/routing/acme/solver-paths.test.ts',
   'packages/nginx-gen/src/generate/routing/gateway-entries/target-features.test.ts',
-  'packages/nginx-gen/src/read/translate/denial.test.ts',
+  'packages/nginx-gen/src/read/translate/closed-version.test.ts',
   'packages/nginx-gen/src/read/translate/expanded-size.test.ts',
   'packages/nginx-gen/src/stock/read-input.test.ts',
   'packages/nginx-gen/src/testing/vitest.test.ts',

@@ -26,7 +26,7 @@ import type { Model } from '../read/model/model.ts'
 import { restrictIngress } from '../read/translate/allowed-part.ts'
 import { buildDefaultBackend, finishBackend } from '../read/translate/backends.ts'
 import { findIngressesOverBlockLimit, needsServerBlocks, serverBlockLimit } from '../read/translate/block-budget.ts'
-import { buildDenialIfProtected, denialMarkerOf } from '../read/translate/denial.ts'
+import { buildClosedVersionIfProtected, closedMarkerOf } from '../read/translate/closed-version.ts'
 import type { ParsedIngress } from '../read/translate/drafts.ts'
 import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 import { type ParsedGateways, readGateways } from '../read/translate/gateway.ts'
@@ -98,7 +98,7 @@ export function translateWithSteps(
     ...selectionProblems,
     ...parsedIngresses.flatMap((parsed) => parsed.problems),
   ]
-  const candidates = withDenialPlaceholders(parsedIngresses, invalid, base)
+  const candidates = withClosedVersions(parsedIngresses, invalid, base)
   const gateways = steps?.readGateways(context, ingressReader)
   // A claimant is an object that wants to use host names.
   const claimants = joinClaimants([...selected, ...invalid], gateways, context.options.annotationsPrefix)
@@ -119,8 +119,8 @@ export function translateWithSteps(
       stream: readStreamServices(context, endpointSlicesOf, problems),
     },
     problems,
-    // Omits the placeholders that `withDenialPlaceholders` has added to answer 503, which are not real Ingresses.
-    accepted: hosts.ingresses.filter((parsed) => !denialMarkerOf(parsed.ingress)).map((parsed) => parsed.ref),
+    // Omits the closed versions, which are not real Ingresses.
+    accepted: hosts.ingresses.filter((parsed) => !closedMarkerOf(parsed.ingress)).map((parsed) => parsed.ref),
     refused: listRefused(selectionProblems, parsedIngresses, overLimitIngresses),
   }
   return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, endpointSlicesOf) : translation
@@ -162,21 +162,22 @@ function listRefused(
 }
 
 /**
- * Returns the valid Ingresses, oldest first, with a "denial" in place of each rejected one that has access rules. A
- * denial answers 503 on the same paths. Otherwise the requests could fall through to an Ingress that lacks those rules.
+ * Returns the valid Ingresses, oldest first, with a "closed version" in place of each rejected one that has access
+ * rules. A closed version answers 503 on the same paths. Otherwise the requests could fall through to an Ingress that
+ * lacks those rules.
  *
  * @param invalid - the Ingresses that were rejected before they were parsed
  */
-function withDenialPlaceholders(
+function withClosedVersions(
   parsedIngresses: readonly ParsedIngress[],
   invalid: readonly Ingress[],
   { context, ingressReader }: TranslationBase,
 ): readonly ParsedIngress[] {
   const rejected = parsedIngresses.filter((parsed) => parsed.isRejected).map((parsed) => parsed.ingress)
-  const denials = [...invalid, ...rejected]
-    .flatMap((ingress) => buildDenialIfProtected(ingress, context) ?? [])
-    .map((denial) => ingressReader(denial))
-  return [...parsedIngresses, ...denials]
+  const closedVersions = [...invalid, ...rejected]
+    .flatMap((ingress) => buildClosedVersionIfProtected(ingress, context) ?? [])
+    .map((closedVersion) => ingressReader(closedVersion))
+  return [...parsedIngresses, ...closedVersions]
     .filter((parsed) => !parsed.isRejected)
     .sort((a, b) => compareIngresses(a.ingress, b.ingress))
 }

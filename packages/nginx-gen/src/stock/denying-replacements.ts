@@ -1,12 +1,16 @@
-// Builds a replacement ("denial") for an Ingress that may have access rules but would be dropped before translation.
-// The denial rejects the requests for the same paths, which could otherwise reach another, unprotected Ingress. An
-// Ingress is dropped if it is malformed, has an invalid host or path, or has a mistyped class.
+// Builds a replacement ("closed version") for an Ingress that may have access rules but would be dropped before
+// translation. The closed version rejects the requests for the same paths, which could otherwise reach another,
+// unprotected Ingress. An Ingress is dropped if it is malformed, has an invalid host or path, or has a mistyped class.
 
 import { groupBy, type Ingress, type IngressPath, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { UnreadableInput } from '@kubewire/kube-model/internal/input'
 import { unselectedIngressProblems } from '../generate/unselected-problems.ts'
-import { buildDenialIfProtected, buildStrictDenial, describeDenialEffect } from '../read/translate/denial.ts'
+import {
+  buildClosedVersionIfProtected,
+  buildStrictClosedVersion,
+  describeClosedVersion,
+} from '../read/translate/closed-version.ts'
 import type { ReadContext } from '../read/translate/drafts.ts'
 import { ownClass, selectIngresses } from '../read/translate/select.ts'
 import { createMistypedClassTest } from './mistyped-class.ts'
@@ -14,14 +18,17 @@ import { type SalvagedIngress, type SalvagedRule, salvageIngress } from './salva
 
 type Context = Pick<ReadContext, 'snapshot' | 'options' | 'settings'>
 
-/** A denial and the problem that made it necessary. The denial has the dropped Ingress's name, if that is free. */
+/**
+ * A closed version and the problem that made it necessary. The closed version has the dropped Ingress's name, if that
+ * is free.
+ */
 export interface DenyingReplacement {
-  readonly denial: Ingress
+  readonly closedVersion: Ingress
   readonly problem: Problem
 }
 
 /**
- * Returns the denials for the objects that could not be parsed, and for the Ingresses in the snapshot that
+ * Returns the closed versions for the objects that could not be parsed, and for the Ingresses in the snapshot that
  * are invalid or have a mistyped class.
  */
 export function buildDenyingReplacements(
@@ -53,11 +60,14 @@ export function buildDenyingReplacements(
     // Skip an Ingress that clearly belongs to another controller.
     const mayHaveOwnClass = hasOwnClass(ingress) || hasMistypedClass(ingress)
     if (classOf(ingress) && !mayHaveOwnClass) continue
-    const denial = buildDenial(reserveUniqueName(salvaged, usedKeys), servedIndex, context)
-    if (denial === undefined) continue
-    const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
-    const effect = `${describeDenialEffect(denial)} (${hosts})`
-    replacements.push({ denial, problem: { ...problem, effect: 'denies', fallback: `${problem.fallback}; ${effect}` } })
+    const closedVersion = buildClosedVersion(reserveUniqueName(salvaged, usedKeys), servedIndex, context)
+    if (closedVersion === undefined) continue
+    const hosts = [...new Set(closedVersion.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
+    const effect = `${describeClosedVersion(closedVersion)} (${hosts})`
+    replacements.push({
+      closedVersion,
+      problem: { ...problem, effect: 'denies', fallback: `${problem.fallback}; ${effect}` },
+    })
   }
   return replacements
 }
@@ -91,10 +101,10 @@ function indexServed(served: readonly Ingress[]): ServedIngresses {
 }
 
 /**
- * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if there is no host to deny, if it
- * is a canary, or if all its annotations were readable and none is an access rule.
+ * Builds the closed version from what could be recovered of an Ingress. Returns `undefined` if there is no host to
+ * deny, if it is a canary, or if all its annotations were readable and none is an access rule.
  */
-function buildDenial(salvaged: SalvagedIngress, served: ServedIngresses, context: Context): Ingress | undefined {
+function buildClosedVersion(salvaged: SalvagedIngress, served: ServedIngresses, context: Context): Ingress | undefined {
   const { options } = context
   const { ingress, hasAllAnnotations } = salvaged
   const rules = rulesToDeny(salvaged, served, context)
@@ -106,20 +116,21 @@ function buildDenial(salvaged: SalvagedIngress, served: ServedIngresses, context
     metadata: { ...ingress.metadata, annotations },
     spec: { rules, tls: ingress.spec?.tls ?? [] },
   }
-  // `pathDenial` is `undefined` if the Ingress has no access rule.
-  const pathDenial = buildDenialIfProtected(withOwnClass, context)
-  if (pathDenial === undefined && hasAllAnnotations) return undefined
+  // `closedPaths` is `undefined` if the Ingress has no access rule.
+  const closedPaths = buildClosedVersionIfProtected(withOwnClass, context)
+  if (closedPaths === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
   // If some annotations or paths are unknown, block the hosts entirely.
-  return deniesWholeHosts ? buildWholeHostDenial(withOwnClass, context) : pathDenial
+  return deniesWholeHosts ? buildClosedHosts(withOwnClass, context) : closedPaths
 }
 
 /**
- * Builds a denial that answers every request for the Ingress's hosts with 403. It is the one used for hosts that
- * require client certificates. Unlike the `server-snippet` denial, it works regardless of the host's other Ingresses.
+ * Builds a closed version that answers every request for the Ingress's hosts with 403. It is the one used for hosts
+ * that require client certificates. Unlike the `server-snippet` closed version, it works regardless of the host's other
+ * Ingresses.
  */
-function buildWholeHostDenial(ingress: Ingress, context: Context): Ingress | undefined {
-  return buildStrictDenial(ingress, context, 'client-certificates')
+function buildClosedHosts(ingress: Ingress, context: Context): Ingress | undefined {
+  return buildStrictClosedVersion(ingress, context, 'client-certificates')
 }
 
 type DeniedRule = { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }
@@ -143,7 +154,7 @@ function rulesToDeny(
 /**
  * Returns the rules to deny when the host or class of an Ingress is uncertain. Hosts that no served Ingress matches are
  * skipped, because nothing can be exposed there. Paths that a served Ingress defines are skipped so that a guess does
- * not block them. Unknown `paths` give a rule without paths, for which `buildDenial` blocks the whole host.
+ * not block them. Unknown `paths` give a rule without paths, for which `buildClosedVersion` blocks the whole host.
  */
 function guessedRules({ hosts = [], paths }: SalvagedRule, { byHost }: ServedIngresses): readonly DeniedRule[] {
   const rules: DeniedRule[] = []
@@ -170,7 +181,10 @@ function coveringRuleHosts(host: string): readonly string[] {
   return ['', host, ...wildcards]
 }
 
-/** Renames the Ingress until its name is unique. A guessed name must not replace a served Ingress or another denial. */
+/**
+ * Renames the Ingress until its name is unique. A guessed name must not replace a served Ingress or another closed
+ * version.
+ */
 function reserveUniqueName(salvaged: SalvagedIngress, usedKeys: Set<string>): SalvagedIngress {
   let { ingress } = salvaged
   while (usedKeys.has(keyOf(ingress)))

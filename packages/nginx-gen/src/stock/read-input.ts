@@ -59,7 +59,7 @@ export function prepareStockInput(input: ReadObjectsResult, callerFlags: Partial
   const replacementProblems = [...(mainConfig?.problems ?? []), ...replacements.map(({ problem }) => problem)]
   const { ingresses } = indexWithReplacements(
     snapshot.ingresses,
-    replacements.map(({ denial }) => denial),
+    replacements.map(({ closedVersion }) => closedVersion),
   )
   const problems = [
     ...assumedClassProblems(input.objects, assumedClasses),

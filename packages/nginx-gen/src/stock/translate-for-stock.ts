@@ -1,8 +1,9 @@
 // Translates a snapshot of cluster objects for `generateNginx`, whose output must run on stock nginx, without add-on
 // modules such as Lua. No nginx is available to run `nginx -t`, so this file predicts which snippets it would reject.
 //
-// An Ingress with such a snippet is not served. If it may have access rules, it is replaced by a *denial*: an Ingress
-// that rejects requests for the same paths. If the snippet is in the controller's ConfigMap, all requests are denied.
+// An Ingress with such a snippet is not served. If it may have access rules, it is replaced by a *closed version*: an
+// Ingress that rejects requests for the same paths. If the snippet is in the controller's ConfigMap, all requests are
+// denied.
 
 import {
   type ClusterSnapshot,
@@ -20,11 +21,11 @@ import { flattenDirectives, snippetDirectives } from '../language/syntax/snippet
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { Model } from '../read/model/model.ts'
 import {
-  buildDenialIfProtected,
-  buildStrictDenial,
-  describeDenialEffect,
+  buildClosedVersionIfProtected,
+  buildStrictClosedVersion,
+  describeClosedVersion,
   hostProtectionOf,
-} from '../read/translate/denial.ts'
+} from '../read/translate/closed-version.ts'
 import { denyAllConfigMap, denyAllEffectText } from './main-config-map.ts'
 import { isReplaceableHeadersMore } from './response-headers.ts'
 
@@ -73,10 +74,10 @@ function replaceInvalidObjects(
       problems.push(...objectErrors.map((error) => ({ ...error, fallback: denyAllEffectText })))
       continue
     }
-    const denial = denyingReplacement(ingress, objectErrors, model)
-    if (denial === undefined) ingresses.delete(keyOf(ingress))
-    else ingresses.set(keyOf(ingress), denial)
-    problems.push(...objectErrors.map((error) => ({ ...error, fallback: describeRemoval(denial) })))
+    const closedVersion = denyingReplacement(ingress, objectErrors, model)
+    if (closedVersion === undefined) ingresses.delete(keyOf(ingress))
+    else ingresses.set(keyOf(ingress), closedVersion)
+    problems.push(...objectErrors.map((error) => ({ ...error, fallback: describeRemoval(closedVersion) })))
   }
   // Of two ConfigMaps with the same name, the later one wins, so the replacement takes effect.
   const remaining = snapshotOf([...ingresses.values(), ...configMaps])
@@ -122,21 +123,21 @@ function missingModuleErrors(
 }
 
 /**
- * Returns the denial for an invalid Ingress, or `undefined` if it needs none. If the Ingress only needs missing
- * modules, it is denied only if it has access rules. After any other snippet error, `buildStrictDenial` assumes that it
- * has some, because the snippet may contain a misspelled `deny`.
+ * Returns the closed version for an invalid Ingress, or `undefined` if it needs none. If the Ingress only needs missing
+ * modules, it is denied only if it has access rules. After any other snippet error, `buildStrictClosedVersion` assumes
+ * that it has some, because the snippet may contain a misspelled `deny`.
  */
 function denyingReplacement(ingress: Ingress, errors: readonly Problem[], model: Model): Ingress | undefined {
   const snippetErrors = errors.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
-  if (snippetErrors.length === 0) return buildDenialIfProtected(ingress, model)
+  if (snippetErrors.length === 0) return buildClosedVersionIfProtected(ingress, model)
   const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`
   const isHostWide = snippetErrors.some(({ path }) => path === serverSnippet)
   // The whole host is denied if the Ingress protects it with client certificates or a `server-snippet`. An invalid
   // `server-snippet` counts as a protection.
   const hostProtection = hostProtectionOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined)
-  return buildStrictDenial(ingress, model, hostProtection)
+  return buildStrictClosedVersion(ingress, model, hostProtection)
 }
 
-function describeRemoval(denial: Ingress | undefined): string {
-  return `the Ingress is not served${denial === undefined ? '' : `, and ${describeDenialEffect(denial)}`}`
+function describeRemoval(closedVersion: Ingress | undefined): string {
+  return `the Ingress is not served${closedVersion === undefined ? '' : `, and ${describeClosedVersion(closedVersion)}`}`
 }

@@ -156,7 +156,10 @@ export function generateCase(seed) {
     stayingAliases: [...before.aliases, ...waitingAliases].filter(
       (alias) => (leavesHostCheck && before.aliases.includes(alias)) || !update.aliases.includes(alias),
     ),
-    /** A denial has the hosts and paths of both versions, which decide whose `app-root` redirects a server's `/`. */
+    /**
+     * A closed version has the hosts and paths of both versions, which decide whose `app-root` redirects a server's
+     * `/`.
+     */
     mayMoveAppRoot: update.hosts !== before.hosts || update.paths !== before.paths,
     /** If the update changes its hosts, a neighbour's alias may move to a server where these paths are closed. */
     pathsOnMovedAliases: update.hosts === before.hosts ? [] : [...before.paths, ...update.paths],

@@ -14,7 +14,7 @@ import type { ChosenIngress } from './outputs.ts'
 import type { PipelineSettings, StageContext } from './stage-parts.ts'
 
 /**
- * Chooses the first usable version of an Ingress: the current one, the last good one, or a denial.
+ * Chooses the first usable version of an Ingress: the current one, the last good one, or a closed version.
  *
  * `inCluster` is absent if the Ingress does not exist or is not this controller's. `chosen` is absent if no version is
  * usable.

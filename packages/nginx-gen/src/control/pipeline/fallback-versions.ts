@@ -1,18 +1,18 @@
 // Chooses and describes what is served for an Ingress whose current version is unusable. The first usable one wins:
 //
 // 1. `last-good`: the last version that nginx accepted, unless it lacks a protection of the current one.
-// 2. `denial`: a substitute whose paths answer 503 instead of falling through to another Ingress. Only an Ingress with
+// 2. `closed`: a substitute whose paths answer 503 instead of falling through to another Ingress. Only an Ingress with
 //    access rules has one.
-// 3. `prefix-denial`: a denial without regexes, in case nginx cannot compile one.
+// 3. `closed-prefixes`: a closed version without regexes, in case nginx cannot compile one.
 //
-// Both denials are tried with the host settings of the last good version, and then without.
+// Both closed versions are tried with the host settings of the last good version, and then without.
 
 import { deepEqual, type Ingress, type Problem } from '@kubewire/kube-model'
 import { mayKeepLastValidVersion } from '../../generate/translate-cluster.ts'
 import { annotationTextsOf } from '../../read/protections/declared.ts'
-import { buildDenialIfProtected, denialMarkerOf } from '../../read/translate/denial.ts'
+import { buildClosedUpdate, hostAnnotationPattern, removesBypass } from '../../read/translate/closed-update.ts'
+import { buildClosedVersionIfProtected, closedMarkerOf } from '../../read/translate/closed-version.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
-import { buildUpdateDenial, hostAnnotationPattern, removesBypass } from '../../read/translate/update-denial.ts'
 import { addsAccessCheck } from '../access/host-changes.ts'
 import { errorRefersTo } from '../quarantine/match-error.ts'
 import type { IngressVersion, Quarantine, QuarantinedIngress } from '../quarantine/quarantine.ts'
@@ -21,7 +21,7 @@ import type { PipelineSettings } from './stage-parts.ts'
 export interface Fallback {
   readonly version: IngressVersion
   readonly parsed: ParsedIngress
-  /** The last good version, which is served or which a denial holds back. */
+  /** The last good version, which is served or which a closed version holds back. */
   readonly lastGood: Ingress | undefined
 }
 
@@ -57,10 +57,10 @@ export function chooseFallback(
     if (problems.every(mayKeepLastValidVersion) && !addsAccessCheck(previous, ingressReader(current), context))
       return { version: 'last-good', parsed: previous, lastGood: previous.ingress }
   }
-  return chooseDenial(inCluster, rejectedVersions, sources)
+  return chooseClosedVersion(inCluster, rejectedVersions, sources)
 }
 
-function chooseDenial(
+function chooseClosedVersion(
   inCluster: Ingress,
   rejectedVersions: QuarantinedIngress['rejectedVersions'],
   { quarantine, settings }: FallbackSources,
@@ -70,49 +70,58 @@ function chooseDenial(
   const hasHostSettings =
     ofHosts !== undefined && isSelected(ofHosts, /* problems */ []) && !removesBypass(inCluster, ofHosts, context)
   for (const kept of hasHostSettings ? [ofHosts, undefined] : [undefined]) {
-    for (const version of ['denial', 'prefix-denial'] as const) {
-      const mode = version === 'denial' ? 'whole' : 'prefixes'
-      const denial = kept
-        ? buildUpdateDenial(inCluster, kept, settings, mode)
-        : buildDenialIfProtected(inCluster, context, mode)
-      if (denial === undefined) return undefined
-      if (rejectedVersions.some((one) => one.version === version && rulesOut(one.parsed.ingress, denial))) continue
-      if (kept && rejectedVersions.some((one) => wouldFailAgain(denial, one))) continue
-      const parsed = ingressReader(denial)
+    for (const version of ['closed', 'closed-prefixes'] as const) {
+      const mode = version === 'closed' ? 'whole' : 'prefixes'
+      const closedVersion = kept
+        ? buildClosedUpdate(inCluster, kept, settings, mode)
+        : buildClosedVersionIfProtected(inCluster, context, mode)
+      if (closedVersion === undefined) return undefined
+      if (rejectedVersions.some((one) => one.version === version && rulesOut(one.parsed.ingress, closedVersion)))
+        continue
+      if (kept && rejectedVersions.some((one) => wouldFailAgain(closedVersion, one))) continue
+      const parsed = ingressReader(closedVersion)
       if (!parsed.isRejected) return { version, parsed, lastGood: quarantine.storedLastGood(inCluster) }
     }
   }
   return undefined
 }
 
-/** After nginx has rejected a denial, another of the same version is tried only if it omits last good host settings. */
+/**
+ * After nginx has rejected a closed version, another of the same version is tried only if it omits last good host
+ * settings.
+ */
 function rulesOut(rejected: Ingress, next: Ingress): boolean {
-  if (denialMarkerOf(rejected)?.versions === undefined || denialMarkerOf(next)?.versions !== undefined) return true
+  if (closedMarkerOf(rejected)?.versions === undefined || closedMarkerOf(next)?.versions !== undefined) return true
   const settingsOf = ({ metadata, spec }: Ingress): unknown => [metadata?.annotations, spec?.tls]
   return deepEqual(settingsOf(rejected), settingsOf(next))
 }
 
 /**
- * Reports whether a denial with last good host settings has what nginx has already rejected. Each further test holds up
- * all other changes, for long if a name does not resolve.
+ * Reports whether a closed version with last good host settings has what nginx has already rejected. Each further test
+ * holds up all other changes, for long if a name does not resolve.
  */
 function wouldFailAgain(
-  denial: Ingress,
+  closedVersion: Ingress,
   { version, parsed, reason }: QuarantinedIngress['rejectedVersions'][number],
 ): boolean {
   if (version === 'last-good') {
     // Other annotations, such as that of `kubectl apply`, may repeat any text of the rejected version.
-    const kept = Object.entries(denial.metadata?.annotations ?? {}).filter(([key]) => key.endsWith('/server-snippet'))
+    const kept = Object.entries(closedVersion.metadata?.annotations ?? {}).filter(([key]) =>
+      key.endsWith('/server-snippet'),
+    )
     return errorRefersTo({ metadata: { annotations: Object.fromEntries(kept) } }, { message: reason })
   }
   const contentOf = ({ metadata, spec }: Ingress): unknown => [metadata?.annotations, spec]
-  return version === 'denial' && deepEqual(contentOf(parsed.ingress), contentOf(denial))
+  return version === 'closed' && deepEqual(contentOf(parsed.ingress), contentOf(closedVersion))
 }
 
-/** Says what clients get from `served`, the last good version or a denial, and whether a new Pod would close more. */
+/**
+ * Says what clients get from `served`, the last good version or a closed version, and whether a new Pod would close
+ * more.
+ */
 export function describeFallback(inCluster: Ingress, served: Ingress, context: ReadContext): string {
-  const marker = denialMarkerOf(served)
-  const inNewPod = buildDenialIfProtected(inCluster, context)
+  const marker = closedMarkerOf(served)
+  const inNewPod = buildClosedVersionIfProtected(inCluster, context)
   const newPod = 'a new controller Pod has no last good version, so'
   if (marker === undefined) {
     const there = inNewPod === undefined ? 'it would not be served there' : `there ${describeClosed(inNewPod)}`
@@ -120,16 +129,16 @@ export function describeFallback(inCluster: Ingress, served: Ingress, context: R
   }
   const closed = `${describeClosed(served)}, because it has access rules`
   if (marker.versions === undefined || marker.hostProtection !== undefined || inNewPod === undefined) return closed
-  if (denialMarkerOf(inNewPod)?.hostProtection !== undefined)
+  if (closedMarkerOf(inNewPod)?.hostProtection !== undefined)
     return `${closed}; ${newPod} there ${describeClosed(inNewPod)}`
   const hasHostSettings = [...annotationTextsOf(served, context.options).keys()].some((name) => name !== 'use-regex')
   return hasHostSettings ? `${closed}; ${newPod} it would also drop the aliases and other host settings` : closed
 }
 
-function describeClosed(denial: Ingress): string {
-  const { hostProtection, versions } = denialMarkerOf(denial) ?? {}
+function describeClosed(closedVersion: Ingress): string {
+  const { hostProtection, versions } = closedMarkerOf(closedVersion) ?? {}
   if (hostProtection === undefined) return 'its paths answer 503'
-  const hosts = [...(versions?.currentHosts ?? new Set(denial.spec?.rules?.map(({ host }) => host || '_')))]
+  const hosts = [...(versions?.currentHosts ?? new Set(closedVersion.spec?.rules?.map(({ host }) => host || '_')))]
   const names = hosts.slice(0, 3).map((host) => (host === '_' ? 'the default server' : host))
   const list = hosts.length > 3 ? `${names.join(', ')} and ${hosts.length - 3} more` : names.join(', ')
   const status = hostProtection === 'server-snippet' ? 503 : 403

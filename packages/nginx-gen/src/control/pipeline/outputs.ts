@@ -51,7 +51,7 @@ export interface RegexUse {
 export interface ServedIngress {
   /** The version that is served. If the current one is unusable, it is the last one that nginx accepted. */
   readonly ingress: Ingress
-  /** Whether a denial holds that version back. */
+  /** Whether a closed version holds that version back. */
   readonly isDenied: boolean
   /** The Ingress as it is in the cluster. */
   readonly inCluster: Ingress
@@ -68,7 +68,7 @@ export interface ChosenIngress {
   readonly version: IngressVersion
   /** The chosen version, with its annotations parsed. */
   readonly parsed: ParsedIngress
-  /** Unless the version is `wanted`: the last good version, which is served or which a denial holds back. */
+  /** Unless the version is `wanted`: the last good version, which is served or which a closed version holds back. */
   readonly lastGood?: Ingress | undefined
   /** For a rejected or quarantined Ingress: what is served or closed instead, for messages. */
   readonly outcome?: string
@@ -99,7 +99,9 @@ export class PipelineOutputs {
 
   // Ingresses, by `namespace/name`
 
-  /** The Ingresses that are served in their current or last good version, or whose denial holds the latter back. */
+  /**
+   * The Ingresses that are served in their current or last good version, or whose closed version holds the latter back.
+   */
   readonly servedIngresses: PipelineTable<ServedIngress>
   /**
    * The Ingresses to translate, without the host names that they may not use. A rejected Ingress may have a replacement

@@ -41,12 +41,12 @@ describe('an Ingress that nginx rejects', () => {
       guarded: [
         simpleIngress('guarded', guarded),
         simpleIngress('guarded', guarded, { path: '/new' }),
-        ['last-good', 'denial', 'prefix-denial'],
+        ['last-good', 'closed', 'closed-prefixes'],
       ],
-      gained: [simpleIngress('gained'), simpleIngress('gained', guarded), ['denial', 'prefix-denial']],
-      new: [[], simpleIngress('new', guarded), ['denial', 'prefix-denial']],
+      gained: [simpleIngress('gained'), simpleIngress('gained', guarded), ['closed', 'closed-prefixes']],
+      new: [[], simpleIngress('new', guarded), ['closed', 'closed-prefixes']],
       recreated: [simpleIngress('recreated'), simpleIngress('recreated', {}, { uid: 'again' }), []],
-      accepted: [simpleIngress('accepted', guarded), simpleIngress('accepted', guarded), ['denial', 'prefix-denial']],
+      accepted: [simpleIngress('accepted', guarded), simpleIngress('accepted', guarded), ['closed', 'closed-prefixes']],
     }
     const cluster = running(Object.values(cases).flatMap(([before]) => before))
     for (const [name, [, present, later]] of Object.entries(cases)) {
@@ -63,7 +63,7 @@ describe('an Ingress that nginx rejects', () => {
     }
   })
 
-  it('is finally denied by prefix if nginx also rejects the denial with its regex', () => {
+  it('is finally denied by prefix if nginx also rejects the closed version with its regex', () => {
     const cluster = running([
       simpleIngress('a', { ...guarded, 'use-regex': 'true' }, { path: '/admin/(a|b)' }),
       simpleIngress('open', {}, onA),
@@ -98,10 +98,10 @@ describe('a quarantined Ingress', () => {
     ])
     const withStatus = (one) => ({ ...one, status: { loadBalancer: {} } })
     const afterPut = (...changes) => {
-      if (versionOf(cluster) === 'wanted') for (const _ of ['wanted', 'denial']) reject(cluster)
+      if (versionOf(cluster) === 'wanted') for (const _ of ['wanted', 'closed']) reject(cluster)
       return versionOf(cluster.put(...changes))
     }
-    expect(afterPut(withStatus(a), withStatus(neighbour), simpleIngress('elsewhere'))).toBe('prefix-denial')
+    expect(afterPut(withStatus(a), withStatus(neighbour), simpleIngress('elsewhere'))).toBe('closed-prefixes')
     for (const change of [
       users('bob:hash'),
       simpleIngress('b', {}, { ...onA, path: '/c' }),
@@ -155,9 +155,9 @@ it('while a TLS Secret is being fetched, a new Ingress waits, a changed one keep
   const versions = (cluster) => ingresses.map(({ metadata }) => versionOf(cluster, `shop/${metadata.name}`))
   const cluster = running([simpleIngress('changed')])
   cluster.unreadSecrets.add('shop/next')
-  expect(versions(cluster.put(...ingresses))).toEqual([undefined, 'last-good', 'denial'])
+  expect(versions(cluster.put(...ingresses))).toEqual([undefined, 'last-good', 'closed'])
   cluster.unreadSecrets.clear()
-  expect(versions(cluster.notifyChange({ kind: 'secrets', key: 'shop/next' }))).toEqual(['wanted', 'wanted', 'denial'])
+  expect(versions(cluster.notifyChange({ kind: 'secrets', key: 'shop/next' }))).toEqual(['wanted', 'wanted', 'closed'])
 })
 
 it('denies the newer Ingress over the limit on server blocks, and accepts it only once there is room', () => {

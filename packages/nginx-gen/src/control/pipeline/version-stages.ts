@@ -4,7 +4,7 @@
 // added to the stage's `dirtyKeys` set. `getAllUntracked` returns a key's values without creating that dependency.
 //
 // The chosen version is the Ingress as it is in the cluster, the last one that nginx accepted (`last-good`), or a
-// *denial*, a substitute whose paths answer 503. See choose-version.ts.
+// *closed version*, a substitute whose paths answer 503. See choose-version.ts.
 
 import { deepEqual, type Ingress, keyOf, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { buildIngressClaimant, type HostClaimant } from '../../read/claims/claims.ts'
@@ -13,7 +13,7 @@ import { competesWithAliases, decideAliasOwnership, decideHostOwnership } from '
 import { rejectedListeners } from '../../read/claims/without-claims.ts'
 import { restrictIngress } from '../../read/translate/allowed-part.ts'
 import { findIngressesOverBlockLimit, needsServerBlocks, serverBlockLimit } from '../../read/translate/block-budget.ts'
-import { denialMarkerOf } from '../../read/translate/denial.ts'
+import { closedMarkerOf } from '../../read/translate/closed-version.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { chooseVersion } from './choose-version.ts'
@@ -97,9 +97,9 @@ export function addVersionStages(parts: StageContext): VersionStages {
       return
     }
     outputs.ingressesToTranslate.put(key, { ...chosen, parsed })
-    // A denial never becomes the last good version. It keeps the one that there is.
+    // A closed version never becomes the last good version. It keeps the one that there is.
     const ingress = version === 'wanted' ? chosen.parsed.ingress : chosen.lastGood
-    const isDenied = version === 'denial' || version === 'prefix-denial'
+    const isDenied = version === 'closed' || version === 'closed-prefixes'
     if (ingress !== undefined) outputs.servedIngresses.put(key, { ingress, inCluster, isDenied })
   })
   return { ingressStage, ownershipStage, claimants: allClaimants }
@@ -114,7 +114,7 @@ function claimantOf(
 ): HostClaimant {
   if (chosen?.lastGood === undefined) return buildIngressClaimant(inCluster, prefix)
   if (chosen.version !== 'last-good') {
-    const servesOldNames = denialMarkerOf(chosen.parsed.ingress)?.versions !== undefined
+    const servesOldNames = closedMarkerOf(chosen.parsed.ingress)?.versions !== undefined
     return buildIngressClaimant(inCluster, prefix, servesOldNames ? chosen.lastGood : inCluster)
   }
   // Without a record of owners, a new alias that is not served would take the name from a younger Ingress.

@@ -20,11 +20,11 @@ import type { NamedExtension } from './state-options.ts'
 
 /**
  * The versions of an Ingress that can be translated, in order of preference. `wanted` is the one in the cluster, and
- * `last-good` the last one that nginx accepted. A `denial` is a substitute that answers 503 on the same paths, so that
- * requests for a protected path cannot reach another Ingress. A `prefix-denial` is a denial that shortens each regex
- * path to its literal prefix, in case nginx cannot compile the regex.
+ * `last-good` the last one that nginx accepted. A `closed` version is a substitute that answers 503 on the same paths,
+ * so that requests for a protected path cannot reach another Ingress. `closed-prefixes` is a closed version that
+ * shortens each regex path to its literal prefix, in case nginx cannot compile the regex.
  */
-export type IngressVersion = 'wanted' | 'last-good' | 'denial' | 'prefix-denial'
+export type IngressVersion = 'wanted' | 'last-good' | 'closed' | 'closed-prefixes'
 
 /** An Ingress of which nginx has rejected one or more versions. */
 export interface QuarantinedIngress {

@@ -56,7 +56,7 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
   it('closes an Ingress that gains a protective annotation, also at the start', async () => {
     const world = await start(docsExtension(step, { protective: true }), [site('a'), site('b', bad), site('c', good)])
     await world.put(site('a', bad), site('c', bad)).runUntilIdle()
-    expect(versions(world)).toEqual({ a: 'denial', b: 'denial', c: 'last-good' })
+    expect(versions(world)).toEqual({ a: 'closed', b: 'closed', c: 'last-good' })
   })
 
   it('serves the Ingress once a new version accepts its value', async () => {

@@ -36,7 +36,7 @@ import {
   type PlacedOutput,
 } from '../../read/model/placed-output.ts'
 import type { Server } from '../../read/model/server.ts'
-import { renderHealthException } from '../../read/translate/apply-denial.ts'
+import { renderHealthException } from '../../read/translate/apply-closed-version.ts'
 import { withConnectionPool } from './connection-pools.ts'
 import { renderExtension } from './extension-outputs.ts'
 import { renderFastcgiHeaders } from './fastcgi-headers.ts'
@@ -104,7 +104,8 @@ function renderDeniedSettings(location: Location, server: Server, render: Render
   const outputs = renderFamilies(buildRenderContext(location, server, render), render)
   const hostRedirects = outputs.filter((output) => output.kind === 'host-redirect')
   const logs = outputs.flatMap((output) => (output.kind === 'location' && output.slot === 'logs' ? output.nodes : []))
-  // The snippet's error page could pass the requests of a denial to a backend. nginx never generates status 306.
+  // The snippet's error page could pass the requests of a closed version to a backend. nginx never generates status
+  // 306.
   const cancelsErrorPages =
     location.route.backend === defaultBackendName &&
     snippetDirectives(server.snippet).some(({ name, args }) => name === 'error_page' && args.includes('503'))

@@ -31,7 +31,7 @@ import {
   type WwwRedirect,
   wwwRedirectTarget,
 } from '../../read/model/server.ts'
-import { renderHealthException } from '../../read/translate/apply-denial.ts'
+import { renderHealthException } from '../../read/translate/apply-closed-version.ts'
 import { renderChallengeBreaks, withoutInheritedChecks } from './challenge-exemptions.ts'
 import { renderListeners } from './listeners.ts'
 import { renderLocation } from './location.ts'

@@ -6,7 +6,7 @@ import type { Problem } from '@kubewire/kube-model'
 import type { RejectedClaim } from '../claims/ownership.ts'
 import { ingressWithoutRejectedHosts, rejectedClaimWarning } from '../claims/without-claims.ts'
 import { serverBlockLimit } from './block-budget.ts'
-import { buildDenialIfProtected } from './denial.ts'
+import { buildClosedVersionIfProtected } from './closed-version.ts'
 import type { ParsedIngress } from './drafts.ts'
 import type { TranslationBase } from './model-parts.ts'
 
@@ -21,8 +21,8 @@ export interface IngressRestrictions {
 
 /**
  * Returns the Ingress without its rejected names, or `undefined` if nothing is left to serve. An Ingress over the limit
- * is dropped. If it has access rules, such as authentication, and is not a canary, it is replaced with a *denial*: an
- * Ingress that answers 503 on its paths. The reasons are appended to `problems`.
+ * is dropped. If it has access rules, such as authentication, and is not a canary, it is replaced with a *closed
+ * version*: an Ingress that answers 503 on its paths. The reasons are appended to `problems`.
  */
 export function restrictIngress(
   parsed: ParsedIngress,
@@ -41,8 +41,10 @@ export function restrictIngress(
       message: `its hosts need server blocks, and namespace ${parsed.namespace} would have more than ${serverBlockLimit(context.options)} (--max-server-blocks)`,
       fallback: 'the Ingress is rejected; other Ingresses are not affected',
     })
-  // The denial must not add a server block either. `'routed'` builds one that Lua can serve from shared memory.
-  const ingress = exceedsServerBlockLimit ? buildDenialIfProtected(parsed.ingress, context, 'routed') : parsed.ingress
+  // The closed version must not add a server block either. `'routed'` builds one that Lua can serve from shared memory.
+  const ingress = exceedsServerBlockLimit
+    ? buildClosedVersionIfProtected(parsed.ingress, context, 'routed')
+    : parsed.ingress
   if (ingress === undefined) return undefined
   const remainder = ingressWithoutRejectedHosts(ingress, rejectedClaims, context.options.annotationsPrefix)
   if (remainder === undefined) return undefined

@@ -26,7 +26,10 @@ export interface ParsedIngress extends IngressRuleParts, BackendNamingScope {
   readonly files: readonly ConfigFile[]
   /** Whether the Ingress is a canary. Its rules then create no servers or locations. */
   readonly isCanary: boolean
-  /** For a denial, whose host settings and certificates differ between its hosts: the Ingress as each host sees it. */
+  /**
+   * For a closed version, whose host settings and certificates differ between its hosts: the Ingress as each host sees
+   * it.
+   */
   readonly byHost?: ReadonlyMap<string, ParsedIngress>
 }
 

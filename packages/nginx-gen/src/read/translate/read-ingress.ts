@@ -10,8 +10,8 @@ import { type Family, featureOf } from '../model/annotation.ts'
 import { describeExtensionError } from '../model/extension-error.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { markExtensionProtections } from '../protections/sources.ts'
-import { applyDenial } from './apply-denial.ts'
-import { denialMarkerOf } from './denial.ts'
+import { applyClosedVersion } from './apply-closed-version.ts'
+import { closedMarkerOf } from './closed-version.ts'
 import type { ParsedIngress, ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 import { IngressAnnotationParser, namespaceOf } from './reading.ts'
@@ -38,11 +38,10 @@ export function createIngressReader(context: ReadContext): IngressReader {
   const catchAllResult = toParsedIngress(undefined, resolveAllFamilies(catchAllParser), catchAllParser)
   return (ingress, skipsRiskChecks = false) => {
     if (ingress === undefined) return catchAllResult
-    // A "denial" is the synthetic Ingress that replaces a rejected one, and answers 503 on its paths (denial.ts).
-    const denial = denialMarkerOf(ingress)
-    // A denial must not be rejected for its risk level or blocked words.
-    const parsed = readWithCache(ingress, context, cache, denial !== undefined || skipsRiskChecks)
-    return denial === undefined ? parsed : applyDenial(parsed, denial, cache.defaultFeatures, context.options)
+    const marker = closedMarkerOf(ingress)
+    // A closed version must not be rejected for its risk level or blocked words.
+    const parsed = readWithCache(ingress, context, cache, marker !== undefined || skipsRiskChecks)
+    return marker === undefined ? parsed : applyClosedVersion(parsed, marker, cache.defaultFeatures, context.options)
   }
 }
 

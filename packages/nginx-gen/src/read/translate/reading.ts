@@ -20,7 +20,7 @@ import type { RiskLevel } from '../config-map/security.ts'
 import { resourceLimits } from '../flags/budgets.ts'
 import type { Annotation, AnnotationFault, AnnotationReader, Family, ResolveContext } from '../model/annotation.ts'
 import type { ConfigFile } from '../model/tls.ts'
-import { denialMarkerOf, hostProtectionOf } from './denial.ts'
+import { closedMarkerOf, hostProtectionOf } from './closed-version.ts'
 import type { ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 
@@ -216,9 +216,9 @@ export class IngressAnnotationParser {
    * `annotationBytes`, are copied for each host and path.
    */
   checkSize(annotationBytes: number): void {
-    // Skip a "denial": a stand-in Ingress that the controller creates to answer 503 on the paths of a rejected one. Its
-    // size is bounded by the API server's limit on objects, and by that of a version that passed this check.
-    if (denialMarkerOf(this.#ingress ?? {}) !== undefined) return
+    // Skip a "closed version": a stand-in Ingress that the controller creates to answer 503 on the paths of a rejected
+    // one. Its size is bounded by the API server's limit on objects, and by that of a version that passed this check.
+    if (closedMarkerOf(this.#ingress ?? {}) !== undefined) return
     const message =
       this.#captureNames.size > resourceLimits.maxCaptureNames
         ? `expected at most ${resourceLimits.maxCaptureNames} names of capture groups, got ${this.#captureNames.size}`

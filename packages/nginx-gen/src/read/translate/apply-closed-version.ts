@@ -1,4 +1,4 @@
-// Makes a parsed denial (denial.ts) reject the requests for its paths, or for its hosts.
+// Makes a parsed closed version (closed-version.ts) reject the requests for its paths, or for its hosts.
 
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
@@ -13,19 +13,19 @@ import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { HostProtection } from '../protections/declared.ts'
-import { type DenialMarker, pathKeyOf } from './denial.ts'
+import { type ClosedMarker, pathKeyOf } from './closed-version.ts'
 import type { ParsedIngress } from './drafts.ts'
 
 const denialReason = 'the Ingress is rejected'
 
 /**
- * The paths use the default backend, so the denial affects no backend that other Ingresses use.
+ * The paths use the default backend, so the closed version affects no backend that other Ingresses use.
  *
  * @param plain - the features of an Ingress without annotations
  */
-export function applyDenial(
+export function applyClosedVersion(
   parsed: ParsedIngress,
-  { hostProtection, versions }: DenialMarker,
+  { hostProtection, versions }: ClosedMarker,
   plain: FeatureValues,
   options: ControllerOptions,
 ): ParsedIngress {

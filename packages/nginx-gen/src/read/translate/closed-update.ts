@@ -1,5 +1,5 @@
-// Builds the denial of an update that has a last good version. It closes only the paths of the Ingress. The hosts keep
-// that version's settings, because other Ingresses on them depend on those.
+// Builds the closed version of an update that has a last good version. It closes only the paths of the Ingress. The
+// hosts keep that version's settings, because other Ingresses on them depend on those.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
@@ -8,15 +8,15 @@ import { flag, splitList } from '../../language/values/values.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { annotationTextsOf, type HostProtection, listDeclaredProtections } from '../protections/declared.ts'
 import {
-  buildDenialIfProtected,
-  type DenialMarker,
-  type DenialMode,
-  denialMarker,
-  deniedRules,
+  buildClosedVersionIfProtected,
+  type ClosedMarker,
+  type ClosingMode,
+  closedMarker,
+  closedRules,
   isCanary,
   pathKeyOf,
   usesRegexPaths,
-} from './denial.ts'
+} from './closed-version.ts'
 import type { ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 import type { TranslationBase } from './model-parts.ts'
@@ -29,20 +29,20 @@ export const hostAnnotationPattern: RegExp =
 type Rules = NonNullable<NonNullable<Ingress['spec']>['rules']>
 
 /** Returns `undefined` if `current` is a canary or has no access rules. */
-export function buildUpdateDenial(
+export function buildClosedUpdate(
   current: Ingress,
   lastGood: Ingress,
   base: TranslationBase,
-  mode: DenialMode,
+  mode: ClosingMode,
 ): Ingress | undefined {
   const { context } = base
-  const denial = buildDenialIfProtected(current, context, mode)
-  if (denial === undefined) return undefined
+  const closedVersion = buildClosedVersionIfProtected(current, context, mode)
+  if (closedVersion === undefined) return undefined
   // A canary gives its hosts no settings.
   const previous = isCanary(lastGood, context) ? {} : lastGood
-  const currentRules = denial.spec?.rules ?? []
+  const currentRules = closedVersion.spec?.rules ?? []
   const usesRegex = usesRegexPaths(current, context)
-  const previousRules = deniedRules(previous, context, 'whole', usesRegex)
+  const previousRules = closedRules(previous, context, 'whole', usesRegex)
   // A plain path would match more requests as a regex. With `prefixes`, nginx may have rejected an old path.
   const closesOldPaths = mode === 'whole' && usesRegex === usesRegexPaths(previous, context)
   const droppedRules = withoutPathsOf(currentRules, previousRules)
@@ -68,8 +68,8 @@ export function buildUpdateDenial(
   const hostAnnotations = [...texts]
     .filter(([name, text]) => hostAnnotationPattern.test(name) && text !== '')
     .map(([name, text]) => [`${context.options.annotationsPrefix}/${name}`, text])
-  const currentTls = denial.spec?.tls ?? []
-  const marker: DenialMarker = {
+  const currentTls = closedVersion.spec?.tls ?? []
+  const marker: ClosedMarker = {
     hostProtection: addedHostProtection(current, previous, context),
     versions: {
       lastGoodHosts: new Set(previousRules.map(hostOf)),
@@ -88,19 +88,19 @@ export function buildUpdateDenial(
     gone.length === 0 ? previousTls : [...previousTls.filter((one) => !gone.includes(one)), ...currentTls, ...gone]
   // Without rules, the default backend is what holds the default server's `/` against other Ingresses.
   const catchAll = rules.length === 0 && defaultBackend !== undefined && { defaultBackend }
-  const annotations = { ...denial.metadata?.annotations, ...Object.fromEntries(hostAnnotations) }
+  const annotations = { ...closedVersion.metadata?.annotations, ...Object.fromEntries(hostAnnotations) }
   const result = {
-    ...denial,
-    metadata: { ...denial.metadata, annotations },
-    spec: { ...denial.spec, rules, tls, ...catchAll },
-    [denialMarker]: marker,
+    ...closedVersion,
+    metadata: { ...closedVersion.metadata, annotations },
+    spec: { ...closedVersion.spec, rules, tls, ...catchAll },
+    [closedMarker]: marker,
   }
   return result
 }
 
 /**
  * Reports whether an update removes SSL passthrough, or a `server-snippet`'s own proxying or internal rewrite. These
- * take requests past the locations of the Ingress, so a denial that kept them would stay open.
+ * take requests past the locations of the Ingress, so a closed version that kept them would stay open.
  */
 export function removesBypass(current: Ingress, lastGood: Ingress, { options }: ReadContext): boolean {
   const before = annotationTextsOf(lastGood, options)
@@ -159,7 +159,7 @@ const plainAlias = /^(?:(?:\*?\.)?[\w-]+(?:\.[\w-]+)*|(?:[\w-]+\.)+\*)$/
 function validAliasesOf(
   ingress: Ingress,
   { context: { options }, ingressReader }: TranslationBase,
-  mode: DenialMode,
+  mode: ClosingMode,
 ): readonly string[] {
   const text = annotationTextsOf(ingress, options).get('server-alias') ?? ''
   if (whyIngressTooLarge(ingress, byteLength(text)) !== undefined) return []

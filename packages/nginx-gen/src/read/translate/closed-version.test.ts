@@ -59,7 +59,7 @@ it.each([
   },
 )
 
-it('a denial omits the hosts and paths that got its Ingress rejected', () => {
+it('a closed version omits the hosts and paths that got its Ingress rejected', () => {
   const one = simpleIngress('a', { 'auth-type': 'basic' }, { host: ['a.example.org', 'a;b'], tlsSecretName: 'x\ny' })
   one.spec.rules[0].http.paths.push({ path: '/\n' })
   expect(translated([one]).value.servers.map(({ host, locations }) => [host, locations.length])).toEqual([

@@ -40,25 +40,25 @@ describe('a snippet that rejects its own update', () => {
   const metrics = 'location /admin/metrics { deny all; }'
 
   it.each([
-    ['', 'allow 10.0.0.0/8;\ndeny all', 'denial'],
-    ['', 'etag maybe\ndeny all;', 'denial'],
-    ['', 'etag maybe deny 192.0.2.1;', 'denial'],
-    ['', 'add_header X-A "b;\nauth_basic staff', 'denial'],
-    ['', 'auth_request /check', 'denial'],
-    ['', 'if ($arg_a) return 401', 'denial'],
-    ['', 'include /etc/office.conf;\nreturn "403";', 'denial'],
-    ['', 'location /a { expires 1h;\ndeny all;', 'denial'],
-    [metrics, `${metrics}\ndeny all`, 'denial'],
+    ['', 'allow 10.0.0.0/8;\ndeny all', 'closed'],
+    ['', 'etag maybe\ndeny all;', 'closed'],
+    ['', 'etag maybe deny 192.0.2.1;', 'closed'],
+    ['', 'add_header X-A "b;\nauth_basic staff', 'closed'],
+    ['', 'auth_request /check', 'closed'],
+    ['', 'if ($arg_a) return 401', 'closed'],
+    ['', 'include /etc/office.conf;\nreturn "403";', 'closed'],
+    ['', 'location /a { expires 1h;\ndeny all;', 'closed'],
+    [metrics, `${metrics}\ndeny all`, 'closed'],
     ['', 'add_header X-Frame-Options deny', 'last-good'],
     ['', 'add_header X-Frame-Options\n  deny', 'last-good'],
     ['', 'add_header X-Auth auth_basic', 'last-good'],
     ['', 'add_header X-A "we\n  deny all"; etag maybe;', 'last-good'],
-    ['add_header X-Frame-Options\n  deny;', 'deny all', 'denial'],
-    ['add_header X-A "we\n  deny all";', 'deny all', 'denial'],
-    ['add_header X-Auth auth_basic always;', 'deny all', 'denial'],
-    ['auth_basic\n\n  off;', 'deny all', 'denial'],
-    ['', 'etag maybe\nauth_basic staff;', 'denial'],
-    ['', 'expires 1h;\ndeny office', 'denial'],
+    ['add_header X-Frame-Options\n  deny;', 'deny all', 'closed'],
+    ['add_header X-A "we\n  deny all";', 'deny all', 'closed'],
+    ['add_header X-Auth auth_basic always;', 'deny all', 'closed'],
+    ['auth_basic\n\n  off;', 'deny all', 'closed'],
+    ['', 'etag maybe\nauth_basic staff;', 'closed'],
+    ['', 'expires 1h;\ndeny office', 'closed'],
     ['', '# deny all;\nexpires 1h', 'last-good'],
     ['', 'add_header X-A "deny all"', 'last-good'],
     ['', 'auth_basic off; auth_request_set $a b; return 404', 'last-good'],
@@ -80,7 +80,7 @@ describe('a snippet that rejects its own update', () => {
   })
 })
 
-describe('the denial of an update', () => {
+describe('the closed version of an update', () => {
   it('closes the old and the new paths, on the old and the valid new aliases', async () => {
     const update = admin({ ...allowlist, 'server-alias': 'new.test,~^(bad,bad*name' }, { paths: ['/staff'] })
     const { statusOf } = await afterUpdates([admin({ 'server-alias': 'old.test' }), update])
@@ -241,7 +241,7 @@ describe("a younger Ingress's alias", () => {
     expect(await statusAfter({}, { ...alias, ...typo })).toBe(200)
   })
 
-  it('gets no name that a last good version or its denial still serves', async () => {
+  it('gets no name that a last good version or its closed version still serves', async () => {
     expect([await statusAfter(alias, typo), await statusAfter(alias, { ...allowlist, ...typo })]).toEqual([404, 503])
   })
 })
@@ -262,21 +262,21 @@ it('a denied Ingress that a ConfigMap edit releases is found again without a sea
     await controller.replace(objects({}))
     test.mockClear()
     await controller.replace(objects({ 'keep-alive': '10' }))
-    expect(controller.pipeline.outputs.ingressesToTranslate.get('shop/admin').version).toBe('denial')
+    expect(controller.pipeline.outputs.ingressesToTranslate.get('shop/admin').version).toBe('closed')
     return test.mock.calls.length
   }
   expect(await testsBeside(40)).toBe(await testsBeside(2))
 })
 
-it('a denial whose host settings nginx rejects is not tested twice', async () => {
+it('a closed version whose host settings nginx rejects is not tested twice', async () => {
   const broken = admin({ ...allowlist, 'server-snippet': 'expires 1h;' })
   const objects = (data) => [...fixed, configMap('shop', 'settings', { ...snippetsAllowed, ...data }), broken]
   const conflicts = (text) => (text.includes('expires 1h') && text.includes('etag off') ? { message: 'no' } : undefined)
   const { pipeline, replace } = await startController(objects({}), { testConfig: conflicts })
   await replace(objects({ 'http-snippet': 'etag off;' }))
   const [{ rejectedVersions }] = pipeline.quarantine.list('ingress')
-  expect(rejectedVersions.map(({ version }) => version)).toEqual(['wanted', 'last-good', 'denial'])
-  expect(pipeline.outputs.ingressesToTranslate.get('shop/admin').version).toBe('denial')
+  expect(rejectedVersions.map(({ version }) => version)).toEqual(['wanted', 'last-good', 'closed'])
+  expect(pipeline.outputs.ingressesToTranslate.get('shop/admin').version).toBe('closed')
 })
 
 describe('the message about a rejected update', () => {

@@ -1,7 +1,9 @@
-// Builds a "denial": a synthetic Ingress that takes the place of a rejected one, if that one has access rules such as
-// authentication or an allow list. Without it, requests could fall through to another Ingress that lacks those rules.
+// Builds a "closed version": a synthetic Ingress that takes the place of a rejected one, if that one has access rules
+// such as authentication or an allow list. Without it, requests could fall through to another Ingress that lacks those
+// rules.
 //
-// A denial has the paths of the rejected Ingress, and a marker. apply-denial.ts makes those paths return 503.
+// A closed version has the paths of the rejected Ingress, and a marker. apply-closed-version.ts makes those paths
+// return 503.
 
 import type { Ingress, IngressPath } from '@kubewire/kube-model'
 import { captureGroupNames } from '../../language/syntax/snippet.ts'
@@ -18,22 +20,24 @@ import {
 import { hasTooManyCertificates } from './expanded-size.ts'
 import { findInvalidField } from './inspect-ingress.ts'
 
-/** The key that marks an Ingress as a denial. A symbol survives copying, and cannot come from the cluster. */
-export const denialMarker: unique symbol = Symbol('denial')
+/** The key that marks an Ingress as a closed version. A symbol survives copying, and cannot come from the cluster. */
+export const closedMarker: unique symbol = Symbol('closed version')
 
 type IngressSpec = NonNullable<Ingress['spec']>
 type IngressRule = NonNullable<IngressSpec['rules']>[number]
 
-export interface DenialMarker {
+export interface ClosedMarker {
   /**
-   * Set if the denial closes whole hosts as well as its paths:
+   * Set if the closed version closes whole hosts as well as its paths:
    *
    * - `client-certificates`: every request for the host gets 403.
    * - `server-snippet`: the snippet is replaced with one that returns 503. A host uses the `server-snippet` of only its
    *   first Ingress that has one, so the replacement has no effect if another Ingress comes first.
    */
   readonly hostProtection: HostProtection | undefined
-  /** Set if the denial has the host settings of a last good version. It says which version each name comes from. */
+  /**
+   * Set if the closed version has the host settings of a last good version. It says which version each name comes from.
+   */
   readonly versions?: {
     readonly lastGoodHosts: ReadonlySet<string>
     readonly currentHosts: ReadonlySet<string>
@@ -49,55 +53,57 @@ export function pathKeyOf(host: string, { path, pathType }: Partial<Pick<Ingress
   return `${host} ${pathType === 'Exact'} ${path || '/'}`
 }
 
-/** Returns the marker if the Ingress is a denial or a copy of one, and otherwise `undefined`. */
-export function denialMarkerOf(ingress: Ingress): DenialMarker | undefined {
-  return (ingress as { readonly [denialMarker]?: DenialMarker })[denialMarker]
+/** Returns the marker if the Ingress is a closed version or a copy of one, and otherwise `undefined`. */
+export function closedMarkerOf(ingress: Ingress): ClosedMarker | undefined {
+  return (ingress as { readonly [closedMarker]?: ClosedMarker })[closedMarker]
 }
 
 /**
- * How closely a denial copies the rejected Ingress:
+ * How closely a closed version copies the rejected Ingress:
  *
  * - `whole` keeps the paths, and shortens only a regex that is unusable.
  * - `prefixes` shortens each regex to its literal prefix, in case nginx cannot compile it.
- * - `routed` also shortens them, and omits the host-wide protection. The denial then adds no server block to
+ * - `routed` also shortens them, and omits the host-wide protection. The closed version then adds no server block to
  *   nginx.conf, because Lua can serve its paths from the routing table in shared memory.
  */
-export type DenialMode = 'whole' | 'prefixes' | 'routed'
+export type ClosingMode = 'whole' | 'prefixes' | 'routed'
 
-/** Returns the denial for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules. */
-export function buildDenialIfProtected(
+/**
+ * Returns the closed version for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules.
+ */
+export function buildClosedVersionIfProtected(
   ingress: Ingress,
   context: ProtectionsContext,
-  mode: DenialMode = 'whole',
+  mode: ClosingMode = 'whole',
 ): Ingress | undefined {
-  const isProtected = denialMarkerOf(ingress) !== undefined || listDeclaredProtections(ingress, context).length > 0
+  const isProtected = closedMarkerOf(ingress) !== undefined || listDeclaredProtections(ingress, context).length > 0
   if (!isProtected || isCanary(ingress, context)) return undefined
-  return buildDenial(ingress, context, mode, mode === 'routed' ? undefined : hostProtectionOf(ingress, context))
+  return buildClosedVersion(ingress, context, mode, mode === 'routed' ? undefined : hostProtectionOf(ingress, context))
 }
 
 /**
- * Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. Only a
- * canary gets none. `hostProtection` overrides the host-wide protection that the annotations give.
+ * Returns a closed version even if no access rules are found, for an Ingress so malformed that they cannot be ruled
+ * out. Only a canary gets none. `hostProtection` overrides the host-wide protection that the annotations give.
  */
-export function buildStrictDenial(
+export function buildStrictClosedVersion(
   ingress: Ingress,
   context: ProtectionsContext,
   hostProtection?: HostProtection,
 ): Ingress | undefined {
   return isCanary(ingress, context)
     ? undefined
-    : buildDenial(ingress, context, 'whole', hostProtection ?? hostProtectionOf(ingress, context))
+    : buildClosedVersion(ingress, context, 'whole', hostProtection ?? hostProtectionOf(ingress, context))
 }
 
-/** Describes the responses that a denial is meant to cause, for use in messages. */
-export function describeDenialEffect(denial: Ingress): string {
-  const hostProtection = denialMarkerOf(denial)?.hostProtection
+/** Describes the responses that a closed version is meant to cause, for use in messages. */
+export function describeClosedVersion(closedVersion: Ingress): string {
+  const hostProtection = closedMarkerOf(closedVersion)?.hostProtection
   if (hostProtection === undefined) return 'its paths get 503'
   const status = hostProtection === 'server-snippet' ? 503 : 403
   return `all requests for its hosts get ${status}`
 }
 
-/** A canary needs no denial, since the access rules of its main Ingress apply. */
+/** A canary needs no closed version, since the access rules of its main Ingress apply. */
 export function isCanary(ingress: Ingress, { options }: ProtectionsContext): boolean {
   return flag.parse(annotationTextsOf(ingress, options).get('canary') ?? '') === true
 }
@@ -117,40 +123,40 @@ export function usesRegexPaths(ingress: Ingress, { options }: ProtectionsContext
   return Boolean(target) && paths.some(({ path }) => target !== '/' || (path || '/') !== '/')
 }
 
-function buildDenial(
+function buildClosedVersion(
   ingress: Ingress,
   context: ProtectionsContext,
-  mode: DenialMode,
+  mode: ClosingMode,
   hostProtection: HostProtection | undefined,
 ): Ingress {
   const usesRegex = usesRegexPaths(ingress, context)
-  const rules = deniedRules(ingress, context, mode, usesRegex)
-  // `defaultBackend` is dropped, so that a denial forwards no request to it.
+  const rules = closedRules(ingress, context, mode, usesRegex)
+  // `defaultBackend` is dropped, so that a closed version forwards no request to it.
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
-  // An Ingress may have been rejected for the number of its certificates, so the denial then has none.
+  // An Ingress may have been rejected for the number of its certificates, so the closed version then has none.
   const validTls = hasTooManyCertificates(ingress) ? [] : tls.filter((entry) => isValidSpec({ tls: [entry] }, context))
-  const denial = {
+  const closedVersion = {
     ...ingress,
-    metadata: { ...ingress.metadata, annotations: denialAnnotations(ingress, context, usesRegex) },
+    metadata: { ...ingress.metadata, annotations: closedAnnotations(ingress, context, usesRegex) },
     spec: { ...spec, rules, tls: validTls },
-    [denialMarker]: { hostProtection },
+    [closedMarker]: { hostProtection },
   }
-  return denial
+  return closedVersion
 }
 
 /**
  * Reports whether a part of a spec is neither malformed nor looks malicious. Other parts are dropped, so that the
- * denial is not rejected too.
+ * closed version is not rejected too.
  */
 function isValidSpec(spec: IngressSpec, { options }: ProtectionsContext): boolean {
   return findInvalidField({ spec }, options) === undefined
 }
 
-/** Returns the rules of a denial: the valid hosts of the rejected Ingress, each with its valid paths. */
-export function deniedRules(
+/** Returns the rules of a closed version: the valid hosts of the rejected Ingress, each with its valid paths. */
+export function closedRules(
   ingress: Ingress,
   context: ProtectionsContext,
-  mode: DenialMode,
+  mode: ClosingMode,
   usesRegex: boolean,
 ): readonly IngressRule[] {
   const rules: IngressRule[] = []
@@ -166,10 +172,10 @@ export function deniedRules(
 }
 
 /**
- * Returns the annotations of a denial. The controller's annotations are dropped, because any of them may have caused
- * the rejection. Only `use-regex` is set again, so that the paths keep their meaning.
+ * Returns the annotations of a closed version. The controller's annotations are dropped, because any of them may have
+ * caused the rejection. Only `use-regex` is set again, so that the paths keep their meaning.
  */
-function denialAnnotations(
+function closedAnnotations(
   { metadata }: Ingress,
   { options }: ProtectionsContext,
   usesRegex: boolean,
@@ -179,10 +185,10 @@ function denialAnnotations(
   return { ...Object.fromEntries(otherAnnotations), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) }
 }
 
-/** Returns the path that a denial has in place of one path of the rejected Ingress. */
+/** Returns the path that a closed version has in place of one path of the rejected Ingress. */
 function deniedPath(
   { path = '/', pathType = 'Prefix' }: IngressPath,
-  mode: DenialMode,
+  mode: ClosingMode,
   usesRegex: boolean,
 ): IngressPath {
   // Remove the names of regex groups. Each name would need an nginx variable, and the host would need its own server
