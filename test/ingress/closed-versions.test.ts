@@ -116,21 +116,62 @@ describe('the closed version of an update', () => {
 
   const [denyAll, botFilter] = ['deny all;', 'if ($http_user_agent ~ bot) { return 403; }']
   it.each([
-    ['', false, 'blog', 503],
-    [botFilter, false, 'news', 503],
-    [botFilter, true, 'blog', 503],
-    [denyAll, false, 403, 503],
-    [denyAll, true, 403, 403],
+    { snippet: '', toRegexes: false, rootGoesTo: 'blog', adminStatus: 503 },
+    { snippet: botFilter, toRegexes: false, rootGoesTo: 'news', adminStatus: 503 },
+    { snippet: botFilter, toRegexes: true, rootGoesTo: 'blog', adminStatus: 503 },
+    { snippet: denyAll, toRegexes: false, rootGoesTo: 403, adminStatus: 503 },
+    { snippet: denyAll, toRegexes: true, rootGoesTo: 403, adminStatus: 403 },
   ])(
-    "after a move to blog's host with the snippet %j (to regexes: %s), gives its alias's / to %s",
-    async (snippet, toRegexes, root, own) => {
+    "after a move to blog's host with the snippet $snippet (to regexes: $toRegexes), gives its alias's / to $rootGoesTo",
+    async ({ snippet, toRegexes, rootGoesTo, adminStatus }) => {
       const kept = { 'server-alias': 'old.example.org', 'server-snippet': snippet }
       const others = [neighbour, ingress('blog', 'site', {}, { host: 'b.example.org' })]
       const moved = admin({ ...kept, 'use-regex': String(toRegexes), ...allowlist, ...typo }, { host: 'b.example.org' })
       const { answerOf } = await afterUpdates([admin(kept), moved], { others })
-      expect(['/', '/admin'].map((path) => answerOf(path, 'old.example.org'))).toEqual([root, own])
+      expect(['/', '/admin'].map((path) => answerOf(path, 'old.example.org'))).toEqual([rootGoesTo, adminStatus])
     },
   )
+
+  it.each([
+    { before: '', toRegexes: true, neighbourStatus: 503 },
+    { before: '', toRegexes: false, neighbourStatus: 200 },
+    { before: botFilter, toRegexes: true, neighbourStatus: 200 },
+    { before: '', toRegexes: true, settings: {}, neighbourStatus: 200 },
+  ])('with a bot filter in its server-snippet, and %j, closes the host only if both are new', async (row) => {
+    const update = admin({ ...allowlist, ...typo, 'server-snippet': botFilter, 'use-regex': String(row.toRegexes) })
+    const first = admin(row.before === '' ? {} : { 'server-snippet': row.before })
+    const { statusOf } = await afterUpdates([first, update], { settings: row.settings })
+    expect([statusOf('/admin'), statusOf('/')]).toEqual([503, row.neighbourStatus])
+  })
+
+  it('closes a path that it takes from a deleted, protected Ingress', async () => {
+    const objects = (...ingresses) => [...fixed, configMap('shop', 'settings', {}), neighbour, ...ingresses]
+    const staff = ingress('shop', 'staff', allowlist, { host, paths: ['/staff'] })
+    const { pipeline, replace } = await startController(objects(admin({}), staff), { testConfig })
+    pipeline.markChanged({ kind: 'ingresses', key: 'shop/staff' })
+    await replace(objects(admin({ ...allowlist, ...typo }, { paths: ['/admin', '/staff'] })))
+    expect(simulateIngressesOnly(pipeline.model(), { host, path: '/staff' }).decision.status).toBe(503)
+  })
+
+  it('that drops one of two hosts and requires client certificates closes only the other host', async () => {
+    const dropped = admin({}, { host: 'b.example.org' })
+    const both = { ...dropped, spec: { rules: [...admin({}).spec.rules, ...dropped.spec.rules] } }
+    const others = [neighbour, ingress('blog', 'site', {}, { host: 'b.example.org' })]
+    const { statusOf } = await afterUpdates([both, admin({ ...clientCa, ...typo })], { others })
+    expect([statusOf('/'), statusOf('/', 'b.example.org')]).toEqual([403, 200])
+  })
+
+  it('has no host settings if the last good snippet has since become invalid', async () => {
+    const unsafe = { 'server-alias': 'old.test', 'server-snippet': 'root /srv;' }
+    const objects = (version) => [...fixed, configMap('shop', 'settings', snippetsAllowed), neighbour, version]
+    const options = { allowsUnsafeSnippets: true }
+    const { pipeline, replace } = await startController(objects(admin(unsafe)), { testConfig, options })
+    pipeline.configure({ allowsUnsafeSnippets: false })
+    await replace(objects(admin({ ...unsafe, ...allowlist })))
+    const { parsed } = pipeline.outputs.ingressesToTranslate.get('shop/admin')
+    const statusOn = (name) => simulateIngressesOnly(pipeline.model(), { host: name, path: '/admin' }).decision.status
+    expect([parsed.isRejected, statusOn(host), statusOn('old.test')]).toEqual([false, 503, 404])
+  })
 
   it("is not passed to a backend by the snippet's error page", async () => {
     const failover = { 'server-snippet': 'error_page 503 = @spare; location @spare { proxy_pass http://10.20.4.9; }' }

@@ -36,7 +36,7 @@ process.stdin.toArray().then(async (parts) => {
 
 const { KUBEWIRE_SEED: first, KUBEWIRE_SEEDS: count = 4 } = process.env
 const seeds =
-  first === undefined ? [5, 9, 28, 50] : Array.from({ length: Number(count) }, (_, at) => Number(first) + at)
+  first === undefined ? [5, 9, 28, 50, 7130039] : Array.from({ length: Number(count) }, (_, at) => Number(first) + at)
 
 describe.skipIf(whyNoIngress() !== undefined)('a rejected update', () => {
   let world: World

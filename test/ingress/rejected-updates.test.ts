@@ -7,7 +7,10 @@ import { findViolations, simulateCase } from './lab/rejected-updates/properties.
 
 const { KUBEWIRE_SEED: first = 1, KUBEWIRE_SEEDS: count = 150, KUBEWIRE_FUZZ_SECONDS: seconds } = process.env
 
-it('a rejected update opens nothing, and closes only its own paths', { timeout: 0 }, async () => {
+// A seed takes well under a second.
+const timeout = 60_000 + (seconds === undefined ? 4000 * Number(count) : 1000 * Number(seconds))
+
+it('a rejected update opens nothing, and closes only its own paths', { timeout }, async () => {
   const fixed = await teamObjects()
   const endMs = Date.now() + 1000 * Number(seconds)
   const hasMore = (done) => (seconds === undefined ? done < Number(count) : done === 0 || Date.now() < endMs)

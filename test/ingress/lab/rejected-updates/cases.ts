@@ -136,6 +136,8 @@ export function generateCase(seed) {
     cause,
     team,
     losesHostSettings,
+    /** An update that switches to or from regexes, and adds a check to its `server-snippet`, may lose them too. */
+    mayLoseHostSettings: usesRegex(update) !== usesRegex(before) && serverChecksOf(update) > serverChecksOf(before),
     before: state(before, cause === 'disabled' ? common : settings),
     after: state(update, settings),
     spoiled: state(spoiled, spoiledSettings),
@@ -188,6 +190,12 @@ const routingAnnotations = [
   { 'from-to-www-redirect': 'true' },
   { 'app-root': '/api' },
 ]
+
+const usesRegex = ({ routing, paths }) =>
+  'use-regex' in routing || ('rewrite-target' in routing && paths.some((path) => path !== '/'))
+
+const serverChecksOf = ({ protections }) =>
+  protections.filter(({ annotations, kind, isNested }) => 'server-snippet' in annotations && (kind || isNested)).length
 
 const pathMode = ({ routing: { 'app-root': _, ...routing } }) => routing
 

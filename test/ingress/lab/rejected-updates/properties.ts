@@ -60,7 +60,10 @@ export async function simulateCase(generated, fixed) {
   const later = await moveTo('spoiled')
   const repaired = await moveTo(generated.repair)
   const restarted = await start('spoiled')
-  const newPod = responsesOf(restarted, generated.losesHostSettings ? undefined : isHealthProbe)
+  const newPod = responsesOf(
+    restarted,
+    generated.losesHostSettings || generated.mayLoseHostSettings ? undefined : isHealthProbe,
+  )
   return { version, versionInNewPod: versionIn(restarted), before, meanwhile, later, repaired, after, newPod }
 }
 
@@ -107,6 +110,9 @@ export function findViolations(generated, fixed, responses) {
       const isOpen = ({ answer, status }) => (wasHealthy ? answer !== 'refused' : status !== 503)
       check('the health path stays open', isOpen(meanwhile) && (versionInNewPod === undefined || isOpen(newPod)))
     }
+    if (!losesHostSettings && before.answer === 'refused' && after.answer === 'refused')
+      check('what both versions deny is not served', !teams.includes(meanwhile.answer))
+    if (generated.mayLoseHostSettings && responses.version !== 'last-good' && isSame(meanwhile, newPod)) continue
     if (losesHostSettings) {
       check('without usable host settings, the responses are those of a new Pod', isSame(meanwhile, newPod))
       continue

@@ -10,7 +10,12 @@
 import { deepEqual, type Ingress, type Problem } from '@kubewire/kube-model'
 import { mayKeepLastValidVersion } from '../../generate/translate-cluster.ts'
 import { annotationTextsOf } from '../../read/protections/declared.ts'
-import { buildClosedUpdate, hostAnnotationPattern, removesBypass } from '../../read/translate/closed-update.ts'
+import {
+  buildClosedUpdate,
+  hostAnnotationPattern,
+  removesBypass,
+  reroutesPastNewCheck,
+} from '../../read/translate/closed-update.ts'
 import { buildClosedVersionIfProtected, closedMarkerOf } from '../../read/translate/closed-version.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { addsAccessCheck } from '../access/host-changes.ts'
@@ -68,7 +73,10 @@ function chooseClosedVersion(
   const { context, ingressReader, isSelected } = settings
   const ofHosts = quarantine.lastGoodIngress(inCluster, context, (name) => hostAnnotationPattern.test(name))
   const hasHostSettings =
-    ofHosts !== undefined && isSelected(ofHosts, /* problems */ []) && !removesBypass(inCluster, ofHosts, context)
+    ofHosts !== undefined &&
+    isSelected(ofHosts, /* problems */ []) &&
+    !removesBypass(inCluster, ofHosts, context) &&
+    !reroutesPastNewCheck(inCluster, ofHosts, context)
   for (const kept of hasHostSettings ? [ofHosts, undefined] : [undefined]) {
     for (const version of ['closed', 'closed-prefixes'] as const) {
       const mode = version === 'closed' ? 'whole' : 'prefixes'
@@ -76,7 +84,9 @@ function chooseClosedVersion(
         ? buildClosedUpdate(inCluster, kept, settings, mode)
         : buildClosedVersionIfProtected(inCluster, context, mode)
       if (closedVersion === undefined) return undefined
-      if (rejectedVersions.some((one) => one.version === version && rulesOut(one.parsed.ingress, closedVersion)))
+      if (
+        rejectedVersions.some((one) => one.version === version && isRetryPointless(one.parsed.ingress, closedVersion))
+      )
         continue
       if (kept && rejectedVersions.some((one) => wouldFailAgain(closedVersion, one))) continue
       const parsed = ingressReader(closedVersion)
@@ -86,11 +96,8 @@ function chooseClosedVersion(
   return undefined
 }
 
-/**
- * After nginx has rejected a closed version, another of the same version is tried only if it omits last good host
- * settings.
- */
-function rulesOut(rejected: Ingress, next: Ingress): boolean {
+/** nginx may have rejected a closed version for the last good host settings, so it is retried once without them. */
+function isRetryPointless(rejected: Ingress, next: Ingress): boolean {
   if (closedMarkerOf(rejected)?.versions === undefined || closedMarkerOf(next)?.versions !== undefined) return true
   const settingsOf = ({ metadata, spec }: Ingress): unknown => [metadata?.annotations, spec?.tls]
   return deepEqual(settingsOf(rejected), settingsOf(next))

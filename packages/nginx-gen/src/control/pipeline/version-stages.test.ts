@@ -63,6 +63,28 @@ describe('an Ingress that nginx rejects', () => {
     }
   })
 
+  it('is closed once in each form with its last good host settings, and once without them', () => {
+    const aliased = (more, path) =>
+      simpleIngress('a', { 'server-alias': 'old.test', 'use-regex': 'true', ...more }, { path })
+    const cluster = running([aliased({}, '/old')]).put(aliased(guarded, '/admin/(a|b)'))
+    const next = () => reject(cluster) && versionOf(cluster)
+    expect(Array.from({ length: 5 }, next)).toEqual([
+      'closed',
+      'closed-prefixes',
+      'closed',
+      'closed-prefixes',
+      undefined,
+    ])
+  })
+
+  it('does not return to a rejected closed version when the last good TLS Secret is deleted', () => {
+    const old = secret('shop/old', {})
+    const update = simpleIngress('a', guarded, { tlsSecretName: 'next' })
+    const cluster = running([old, simpleIngress('a', {}, { tlsSecretName: 'old' })]).put(update)
+    for (const _ of ['wanted', 'closed']) reject(cluster)
+    expect(versionOf(cluster.remove(old))).toBe('closed-prefixes')
+  })
+
   it('is finally denied by prefix if nginx also rejects the closed version with its regex', () => {
     const cluster = running([
       simpleIngress('a', { ...guarded, 'use-regex': 'true' }, { path: '/admin/(a|b)' }),

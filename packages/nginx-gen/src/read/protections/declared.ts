@@ -111,7 +111,7 @@ const tokenPattern = /#.*|"(?:\\[\s\S]|[^"\\])*"|'(?:\\[\s\S]|[^'\\])*'|[;{}]|(?
  * Finds `deny`, `auth_basic`, `auth_request` and `return` 401 or 403 word by word. To a parser, a missing semicolon
  * would make them the arguments of the previous directive.
  */
-function findChecksInText(text: string): readonly { readonly directive: string; readonly scope: Scope }[] {
+export function findChecksInText(text: string): readonly { readonly directive: string; readonly scope: Scope }[] {
   // A missing quote would hide the following lines.
   const parts = parseConfig(text).problems.length > 0 ? text.split('\n') : [text]
   const tokens = parts.flatMap((part) => part.match(tokenPattern) ?? []).filter((token) => !token.startsWith('#'))

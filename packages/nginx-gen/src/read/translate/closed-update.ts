@@ -6,7 +6,12 @@ import { byteLength } from '../../language/syntax/byte-length.ts'
 import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { flag, splitList } from '../../language/values/values.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
-import { annotationTextsOf, type HostProtection, listDeclaredProtections } from '../protections/declared.ts'
+import {
+  annotationTextsOf,
+  findChecksInText,
+  type HostProtection,
+  listDeclaredProtections,
+} from '../protections/declared.ts'
 import {
   buildClosedVersionIfProtected,
   type ClosedMarker,
@@ -46,7 +51,7 @@ export function buildClosedUpdate(
   // A plain path would match more requests as a regex. With `prefixes`, nginx may have rejected an old path.
   const closesOldPaths = mode === 'whole' && usesRegex === usesRegexPaths(previous, context)
   const droppedRules = withoutPathsOf(currentRules, previousRules)
-  const rules = [...currentRules, ...(closesOldPaths ? droppedRules : withoutPathsOf(previousRules, previousRules))]
+  const rules = [...currentRules, ...(closesOldPaths ? droppedRules : hostsWithoutPaths(previousRules))]
 
   const texts = new Map(annotationTextsOf(previous, context.options))
   // A dropped alias goes with the paths that are not closed. Otherwise it would lead them to another Ingress.
@@ -118,6 +123,20 @@ export function removesBypass(current: Ingress, lastGood: Ingress, { options }: 
   return rewrites.some((rewrite) => !kept.has(rewrite))
 }
 
+/**
+ * Reports whether an update changes how the paths of its hosts match, and adds a check of some requests to its
+ * `server-snippet`. With the last good snippet, a request that both versions deny could reach another Ingress.
+ */
+export function reroutesPastNewCheck(current: Ingress, lastGood: Ingress, context: ReadContext): boolean {
+  if (usesRegexPaths(current, context) === usesRegexPaths(lastGood, context)) return false
+  // A disabled snippet checks nothing, and a new check of every request closes the hosts anyway.
+  if (!context.settings['allow-snippet-annotations']) return false
+  if (addedHostProtection(current, lastGood, context) !== undefined) return false
+  const countChecks = (version: Ingress): number =>
+    findChecksInText(annotationTextsOf(version, context.options).get('server-snippet') ?? '').length
+  return countChecks(current) > countChecks(lastGood)
+}
+
 /** Returns the arguments of each `rewrite` that is no redirect. */
 function internalRewritesOf(snippet: string): readonly string[] {
   return flattenDirectives(snippetDirectives(snippet)).flatMap(({ name, args }) => {
@@ -146,6 +165,10 @@ function withoutPathsOf(others: Rules, rules: Rules): Rules {
     const isFree = pathKeysOf(rule).map((key) => !taken.has(key))
     return { ...rule, http: { paths: (rule.http?.paths ?? []).filter((_, at) => isFree[at]) } }
   })
+}
+
+function hostsWithoutPaths(rules: Rules): Rules {
+  return rules.map((rule) => ({ ...rule, http: { paths: [] } }))
 }
 
 function pathKeysOf(rule: Rules[number]): readonly string[] {
