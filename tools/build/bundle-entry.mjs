@@ -8,7 +8,13 @@ import { dirname, join, parse, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundledNotices, bundledPackages } from './bundled-packages.mjs'
 import { build } from './esbuild.mjs'
-import { metricClassesOnly, requiredBuiltins, rxjsModules, withoutApiClients } from './smaller-dependencies.mjs'
+import {
+  loadedOnFirstUse,
+  metricClassesOnly,
+  requiredBuiltins,
+  rxjsModules,
+  withoutApiClients,
+} from './smaller-dependencies.mjs'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 
@@ -43,7 +49,7 @@ export const nodeBundleOptions = {
   logLevel: 'warning',
   // Native and optional: found in node_modules where it is installed, absent elsewhere.
   external: ['koffi'],
-  plugins: [rxjsModules, withoutApiClients, requiredBuiltins, metricClassesOnly],
+  plugins: [rxjsModules, withoutApiClients, requiredBuiltins, metricClassesOnly, loadedOnFirstUse],
   // CommonJS dependencies call `require`, which ESM does not have.
   banner: {
     js: "import{createRequire as __createRequire}from'node:module';const require=__createRequire(import.meta.url);",

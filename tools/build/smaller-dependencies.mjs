@@ -1,5 +1,7 @@
 // esbuild plugins that keep the unused parts of large dependencies out of a bundle.
 
+import { createRequire } from 'node:module'
+
 /**
  * For Node, RxJS offers only CommonJS, which is bundled whole. Its ES modules shrink to a fifth, and a daemon starts
  * 10 ms earlier.
@@ -63,6 +65,25 @@ export const metricClassesOnly = {
       contents: ['Counter', 'Gauge', 'Histogram', 'Registry']
         .map((name) => `export { default as ${name} } from 'prom-client/lib/${name.toLowerCase()}.js'`)
         .join('\n'),
+    }))
+  },
+}
+
+/**
+ * Most Corefiles and clusters need neither a regex nor a YAML document. Each export becomes a getter, so the package is
+ * evaluated when one is first read.
+ */
+export const loadedOnFirstUse = {
+  name: 'loaded-on-first-use',
+  setup({ onResolve, onLoad }) {
+    const namespace = loadedOnFirstUse.name
+    onResolve({ filter: /^(re2js|yaml)$/ }, ({ path, kind, resolveDir }) =>
+      kind === 'import-statement' ? { path, namespace, sideEffects: false, pluginData: resolveDir } : undefined,
+    )
+    onLoad({ filter: /./, namespace }, ({ path, pluginData }) => ({
+      resolveDir: pluginData,
+      contents: `for (const name of ${JSON.stringify(Object.keys(createRequire(`${pluginData}/`)(path)))})
+        Object.defineProperty(exports, name, { enumerable: true, get: () => require('${path}')[name] })`,
     }))
   },
 }
