@@ -22,8 +22,13 @@ export function pssMiB(pid: number): number {
   return sum(processTree(pid).map((member) => memoryMiB(member, 'Pss')))
 }
 
+/** The memory of a process and its descendants that the kernel cannot reclaim: their PSS without file pages. */
+export function anonymousMiB(pid: number): number {
+  return sum(processTree(pid).map((member) => memoryMiB(member, 'Pss_Anon') + memoryMiB(member, 'Pss_Shmem')))
+}
+
 /** One field of `smaps_rollup`, for one process. */
-function memoryMiB(pid: number, field: 'Rss' | 'Pss'): number {
+function memoryMiB(pid: number, field: 'Rss' | 'Pss' | 'Pss_Anon' | 'Pss_Shmem'): number {
   const [, kiB = 0] = new RegExp(`^${field}: +([0-9]+) kB`, 'm').exec(readProc(`${pid}/smaps_rollup`)) ?? []
   return Number(kiB) / 1024
 }

@@ -1,5 +1,5 @@
-// The cost of a start in a small cluster: CPU time until everything is served, and memory afterwards, both with child
-// processes. The programs start in turn, against a real API server. Needs root.
+// The cost of a start in a small cluster: CPU time until everything is served, and memory both then and after the load
+// of large/fixed-load.ts. Child processes count. The programs start in turn, against a real API server. Needs root and dnsperf.
 // `pnpm bench:start [--rounds N] [--baseline CHECKOUT] [PROGRAM...]`; a baseline adds the daemons of another version.
 
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -9,24 +9,26 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import type { KubeObject } from '@kubewire/kube-model'
 import { startRealApiServer } from '../test/harness/api-server.ts'
+import { bundleDaemon } from '../test/harness/daemon.ts'
 import { createNetns } from '../test/harness/netns.ts'
 import { prepareNode, waitUntilServing } from './large/measure.ts'
 import { clusterOf, lastObjectsOf } from './large/objects.ts'
 import { type LargeSubject, subjects } from './large/subjects.ts'
 import { median } from './median.ts'
-import { cpuMs, pssMiB } from './process-usage.ts'
+import { anonymousMiB, cpuMs, pssMiB, residentMiB } from './process-usage.ts'
 
 interface Contender {
   readonly subject: LargeSubject
   readonly checkout?: string
-  readonly samples: { cpuMs: number; pssMiB: number }[]
+  readonly samples: Record<string, number>[]
 }
 
 const size = { services: 50, endpoints: 3, ingresses: 100 }
 const idleMs = 2000
+const upstreamPort = 5353
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { rounds: { type: 'string', default: '7' }, baseline: { type: 'string' } },
+  options: { rounds: { type: 'string', default: '5' }, baseline: { type: 'string' } },
 })
 const names = positionals.length > 0 ? positionals : Object.keys(subjects).filter((name) => !name.endsWith('-legacy'))
 const contenders = names.flatMap(contendersOf)
@@ -34,9 +36,13 @@ const contenders = names.flatMap(contendersOf)
 const netns = await createNetns('start')
 const directory = mkdtempSync(join(tmpdir(), 'kubewire-start-'))
 await prepareNode(netns, directory)
+netns.start({
+  program: process.execPath,
+  args: [await bundleDaemon('bench/dns/upstream-process.ts'), String(upstreamPort)],
+})
 const server = await startRealApiServer(netns)
 try {
-  for (const object of clusterOf(size)) await create(object)
+  for (const object of clusterOf(size)) await write('POST', object)
   for (let round = 0; round < Number(values.rounds); round++) for (const contender of contenders) await start(contender)
   console.table(contenders.map(rowOf))
 } finally {
@@ -53,13 +59,14 @@ function contendersOf(name: string): Contender[] {
   return [current, { subject, checkout: values.baseline, samples: [] }]
 }
 
-async function create(object: KubeObject): Promise<void> {
+async function write(method: 'POST' | 'PUT', object: KubeObject): Promise<void> {
   const { apiVersion = '', kind = '', metadata } = object
   const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`
   const namespace = metadata?.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`
   const resource = kind === 'Ingress' ? 'ingresses' : `${kind.toLowerCase()}s`
-  const { status, body } = await server.request('POST', `${group}${namespace}/${resource}`, { body: object })
-  if (status !== 201) throw new Error(`failed to create ${kind} ${metadata?.name}: ${JSON.stringify(body)}`)
+  const name = method === 'PUT' ? `/${metadata?.name}` : ''
+  const { status, body } = await server.request(method, `${group}${namespace}/${resource}${name}`, { body: object })
+  if (status >= 300) throw new Error(`failed to write ${kind} ${metadata?.name}: ${JSON.stringify(body)}`)
 }
 
 async function start({ subject, checkout, samples }: Contender): Promise<void> {
@@ -69,6 +76,7 @@ async function start({ subject, checkout, samples }: Contender): Promise<void> {
     dir: mkdtempSync(join(directory, 'run-')),
     kubeconfig: server.kubeconfig,
     hasProtobuf: true,
+    dnsUpstream: `127.0.0.1:${upstreamPort}`,
     last: lastObjectsOf(size),
     ...(checkout === undefined ? {} : { checkout }),
   }
@@ -76,14 +84,21 @@ async function start({ subject, checkout, samples }: Contender): Promise<void> {
   await waitUntilServing(running, subject, scene)
   const startCpuMs = cpuMs(running.pid)
   await sleep(idleMs)
-  samples.push({ cpuMs: startCpuMs, pssMiB: pssMiB(running.pid) })
+  const atStart = { 'CPU until ready, ms': startCpuMs, 'PSS, MiB': pssMiB(running.pid) }
+  await subject.load({ ...scene, ask: () => subject.ask(scene), replace: (object) => write('PUT', object) })
+  await sleep(idleMs)
+  samples.push({
+    ...atStart,
+    'resident after load': residentMiB(running.pid),
+    'anonymous after load': anonymousMiB(running.pid),
+  })
   await running.stop('SIGTERM', 20_000)
 }
 
 function rowOf({ subject, checkout, samples }: Contender): Record<string, string | number> {
+  const medianOf = (column: string): number => Math.round(median(samples.map((sample) => sample[column] ?? Number.NaN)))
   return {
     program: checkout === undefined ? subject.name : `${subject.name}, baseline`,
-    'CPU until ready, ms': Math.round(median(samples.map((sample) => sample.cpuMs))),
-    'PSS, MiB': Math.round(median(samples.map((sample) => sample.pssMiB))),
+    ...Object.fromEntries(Object.keys(samples[0] ?? {}).map((column) => [column, medianOf(column)])),
   }
 }

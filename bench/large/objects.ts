@@ -32,7 +32,7 @@ export function* clusterOf({ services, endpoints, ingresses }: ClusterSize): Ite
   yield service('bench/probe', { clusterIP: probe.clusterIP })
   yield service('bench/probe-headless', { clusterIP: 'None', clusterIPs: ['None'] })
   yield* probeSlices(probeAddresses[0])
-  yield ingressOf('bench/probe', probe.host, 'probe')
+  yield probeIngress()
   for (let i = 0; i < services; i++) {
     yield service(keyAt(i), { clusterIP: addressOf(96, i + 256) })
     yield endpointSlice(
@@ -55,6 +55,11 @@ export function lastObjectsOf({ services, ingresses }: ClusterSize): { service: 
 /** The probes' slices with their one endpoint. */
 export function probeSlices(address: string): readonly KubeObject[] {
   return ['bench/probe', 'bench/probe-headless'].map((key) => endpointSlice(key, [address]))
+}
+
+export function probeIngress(annotations: Record<string, string> = {}): KubeObject {
+  const plain = ingressOf('bench/probe', probe.host, 'probe')
+  return { ...plain, metadata: { ...plain.metadata, annotations } }
 }
 
 function keyAt(i: number): string {

@@ -3,12 +3,14 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readMetrics } from '../../test/conformance/proxy/read-metrics.ts'
+import { stockCorefile } from '../../test/dns/stock-corefile.ts'
 import { originalBinary } from '../../test/harness/api-server.ts'
 import { ingressArgs, ingressEnv } from '../../test/harness/ingress-launch.ts'
 import type { Netns } from '../../test/harness/netns.ts'
 import type { ProgramOptions } from '../../test/harness/process.ts'
 import { coreDnsBinary } from '../coredns-binary.ts'
 import { type Daemon, imageCommand } from '../image-command.ts'
+import { changeEndpoints, type FixedLoad, reloadAndRequest, sendQueries } from './fixed-load.ts'
 import { nodeName, probe } from './objects.ts'
 
 /** Where a subject runs. */
@@ -19,6 +21,8 @@ export interface LargeScene {
   readonly kubeconfig: string
   /** Whether the API server speaks protobuf, which the mock does not. */
   readonly hasProtobuf?: boolean
+  /** With the address of an upstream, the DNS servers get kubeadm's Corefile instead of only `kubernetes`. */
+  readonly dnsUpstream?: string
   /** Another version to run. See `imageCommand`. */
   readonly checkout?: string
   /** The last Service and Ingress of the cluster. */
@@ -33,6 +37,7 @@ export interface LargeSubject {
   isComplete(scene: LargeScene): Promise<boolean>
   /** The address of the probe's endpoint that it leads to now. */
   ask(scene: LargeScene): Promise<string>
+  readonly load: FixedLoad
 }
 
 function ours(daemon: Daemon, { checkout }: LargeScene, args: readonly string[]): ProgramOptions {
@@ -40,17 +45,19 @@ function ours(daemon: Daemon, { checkout }: LargeScene, args: readonly string[])
   return { program, args: [...imageArgs, ...args] }
 }
 
-const dns: Pick<LargeSubject, 'isComplete' | 'ask'> = {
+const dns: Pick<LargeSubject, 'isComplete' | 'ask' | 'load'> = {
   isComplete: async (scene) => (await dig(scene, scene.last.service)) !== '',
   ask: (scene) => dig(scene, probe.name),
+  load: sendQueries,
 }
 
-const proxy: Pick<LargeSubject, 'isComplete' | 'ask'> = {
+const proxy: Pick<LargeSubject, 'isComplete' | 'ask' | 'load'> = {
   isComplete: async (scene) => {
     const text = await curl(scene, ['http://127.0.0.1:10249/metrics'])
     return (readMetrics(text, 'kubeproxy_sync_proxy_rules_duration_seconds_count').get('ip_family="IPv4"') ?? 0) > 0
   },
   ask: (scene) => curl(scene, [`http://${probe.clusterIP}/`]),
+  load: changeEndpoints,
 }
 
 /** By the word on the command line. */
@@ -87,6 +94,7 @@ export const subjects: { readonly [word: string]: LargeSubject } = {
       return /^50[234]$/.test(status)
     },
     ask: (scene) => curl(scene, ['-H', `Host: ${probe.host}`, 'http://127.0.0.1/']),
+    load: reloadAndRequest,
   },
 }
 
@@ -126,10 +134,15 @@ function proxyOptions({ dir, kubeconfig, hasProtobuf }: LargeScene, mode: string
   return { args: ['--config', file], env: { PATH: `${bin}:${process.env['PATH'] ?? ''}` } }
 }
 
-function writeCorefile({ dir, kubeconfig }: LargeScene): string {
+function writeCorefile({ dir, kubeconfig, dnsUpstream }: LargeScene): string {
   const file = join(dir, 'Corefile')
   const zones = 'cluster.local in-addr.arpa ip6.arpa'
-  writeFileSync(file, `.:53 {\n  kubernetes ${zones} {\n    kubeconfig ${kubeconfig}\n  }\n}\n`)
+  const values: Record<string, unknown> = { kubeconfig, port: 53, other0: 9153, other1: 8081, other2: 8181 }
+  const text =
+    dnsUpstream === undefined
+      ? `.:53 {\n  kubernetes ${zones} {\n    kubeconfig ${kubeconfig}\n  }\n}\n`
+      : stockCorefile(dnsUpstream).replaceAll(/\{\{(\w+)\}\}/g, (_, name: string) => String(values[name]))
+  writeFileSync(file, text)
   return file
 }
 
