@@ -198,3 +198,20 @@ it.each(['web.yaml', 'templates/web.yaml'])('names the edited field of an unread
     `${id} (changed) [spec.template.spec.hostNetwork]`,
   ])
 })
+
+it.each([
+  ['labels that Pods share by an anchor', template.replace('  labels:\n', '  labels: &labels\n'), 'sales', true],
+  [
+    'an included label of a Secret',
+    'kind: Secret\nmetadata:\n  labels:\n{{ include "sales" . | indent 4 }}',
+    'sales',
+    false,
+  ],
+  ['a variable of a Secret', '{{- $key := "sales" }}\nkind: Secret\ndata:\n  a: {{ $key }}', 'sales', false],
+  ["a controller's label of a Secret", 'kind: Secret\nmetadata:\n  labels:\n    x.test/sales: {{ .a }}', 'sales', true],
+])('in a template that is turned off, %s may matter', (_, text, word, matters) => {
+  const [before, after] = [text, text.replace(word, 'other')].map((one) => [
+    { id: 'a.yaml', text: one, hasOutput: false },
+  ])
+  expect(classifyChangedTemplates(before, after)[matters ? 'mayAffectAccess' : 'harmless']).toEqual(['a.yaml'])
+})

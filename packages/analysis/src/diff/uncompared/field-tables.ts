@@ -187,7 +187,6 @@ export const defaultValues: ReadonlyMap<string, unknown> = new Map(
     'pod.spec.setHostnameAsFQDN': false,
     'pod.spec.dnsPolicy': 'ClusterFirst',
     'pod.spec.serviceAccountName': 'default',
-    'pod.spec.serviceAccount': 'default',
     'pod.spec.containers.ports.protocol': 'TCP',
     'pod.spec.initContainers.ports.protocol': 'TCP',
   }),

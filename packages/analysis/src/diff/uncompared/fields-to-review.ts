@@ -46,11 +46,13 @@ export function fieldsToReview(object: KubeObject, scope: FieldScope): object {
     if (isEmpty(value)) return dropsEmpty || path.startsWith('metadata') ? undefined : value
     if (typeof value !== 'object' || !(isKeyMap || parents.has(path))) return value
     const needsReview = path.endsWith('labels') ? labelNeedsReview : annotationNeedsReview
-    const entries = Object.entries(value ?? {}).map(([key, inner]) => {
-      const innerPath = Array.isArray(value) ? path : pathBelow(row, path, key)
-      if (!isKeyMap) return [key, prune(inner, innerPath)]
-      return [key, !listed.has(innerPath) && needsReview(key, object, scope) ? inner : undefined]
-    })
+    const entries = Object.entries(path === 'pod.spec' ? withoutAlias(value ?? {}) : (value ?? {})).map(
+      ([key, inner]) => {
+        const innerPath = Array.isArray(value) ? path : pathBelow(row, path, key)
+        if (!isKeyMap) return [key, prune(inner, innerPath)]
+        return [key, !listed.has(innerPath) && needsReview(key, object, scope) ? inner : undefined]
+      },
+    )
     if (entries.every(([, inner]) => inner === undefined)) return undefined
     return Array.isArray(value) ? entries.map(([, inner]) => inner) : Object.fromEntries(entries)
   }
@@ -98,6 +100,11 @@ function pathBelow(row: string, parent: string, key: string): string {
   if (row !== 'workload') return path
   if (path === 'spec.jobTemplate') return ''
   return path === 'spec.template' ? 'pod' : path
+}
+
+/** The API server reads the deprecated `serviceAccount` only if `serviceAccountName` is empty. */
+function withoutAlias({ serviceAccount, ...spec }: { serviceAccount?: unknown; serviceAccountName?: unknown }): object {
+  return { ...spec, serviceAccountName: spec.serviceAccountName || serviceAccount }
 }
 
 /** Every replica count but zero counts as the default. */

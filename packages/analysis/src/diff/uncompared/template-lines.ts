@@ -3,6 +3,7 @@
 
 import { fieldPath } from '../../input/digest.ts'
 import { unreadScope } from './field-scopes.ts'
+import { releaseLabels } from './field-tables.ts'
 import { fieldsToReview } from './fields-to-review.ts'
 
 const anyKey = 'template/line'
@@ -13,17 +14,23 @@ export function templateLinesToReview(text: string): readonly (readonly [path: s
   // Some charts take the kind of a workload from their values.
   const kind = /^kind: *["']?(\w+)/m.exec(text)?.[1] ?? (/^kind:.*^ +containers:/ms.test(text) ? 'Deployment' : '')
   const conditions: string[] = []
-  let parents: readonly { readonly key: string; readonly indent: number }[] = []
+  let parents: readonly { readonly key: string; readonly indent: number; readonly hasAnchor: boolean }[] = []
   return text.split(/\r?\n/).flatMap((line) => {
     if (/^\s*(?:#[^{]*)?$/.test(line) || trackCondition(conditions, line.trim(), parents.length > 0)) return []
     const { key, indent, value } = splitLine(line)
-    parents = [...parents.filter((parent) => parent.indent < indent), { key, indent }]
+    parents = [...parents.filter((parent) => parent.indent < indent), { key, indent, hasAnchor: value.startsWith('&') }]
     const keys = parents.map((parent) => parent.key)
-    if (value === '' || keys[0] === 'kind') return []
+    // Any line of a ConfigMap or Secret is taken to be data, unless it is a label that is written out.
+    const isData = /^(?:ConfigMap|Secret)$/.test(kind) && (keys[1] !== 'labels' || key === anyKey)
+    if (value === '' || keys[0] === 'kind' || isData) return []
     const field = keys.reduceRight<unknown>((inner, name) => ({ [name]: inner }), value)
     const fields = fieldsToReview(Object.assign({}, field, { apiVersion, kind }), unreadScope)
     const path = keys.filter((name) => name !== anyKey).reduce(fieldPath, '')
-    return Object.hasOwn(fields, keys[0] ?? '') ? [[path, [value, conditions.filter(Boolean)]] as const] : []
+    // Labels with an anchor may be those of the Pods too.
+    const isShared = !releaseLabels.includes(key) && parents.some((one) => /labels$/i.test(one.key) && one.hasAnchor)
+    return isShared || Object.hasOwn(fields, keys[0] ?? '')
+      ? [[path, [value, conditions.filter(Boolean)]] as const]
+      : []
   })
 }
 

@@ -145,6 +145,10 @@ it.each([
     [farRoute, namespace('shop', { 'pod-security.kubernetes.io/enforce': 'baseline' })],
   ],
   ['a workload with a service account is added', [], deployment('web', { pod: { serviceAccountName: 'web' } })],
+  [
+    'a Pod repeats its service account',
+    ...[{}, { serviceAccount: 'a' }].map((more) => deployment('web', { pod: { serviceAccountName: 'a', ...more } })),
+  ],
   ['a headless Service is added', [], service('web', { clusterIP: 'None' })],
   [
     'a Job with a mesh label is renamed',
