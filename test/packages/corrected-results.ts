@@ -25,35 +25,30 @@ interface Direction {
   readonly right: readonly string[]
 }
 
+const beforePremises = ['8241bca03', '3e80ae2dc']
+
 export const correctedKinds: readonly CorrectedKind[] = [
   {
-    name: 'load balancers',
-    wrongIn: ['3905d44f'],
-    withoutTrigger: triggers.withoutFurtherLoadBalancers,
+    name: 'internal load balancer',
+    wrongIn: beforePremises,
+    withoutTrigger: triggers.withoutScopeSettings,
     directions: [
-      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['fails', 'throws'], right: ['passes', 'throws'] },
-      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes', 'throws'], right: ['fails', 'throws'] },
+      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['fails'], right: ['passes', 'throws'] },
+      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['passes', 'throws'], right: ['fails'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes'], right: ['fails', 'throws'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['fails', 'throws'], right: ['passes'] },
     ],
-    reason: 'Each load balancer of a controller leads to its Pods, but only the first was followed.',
+    reason: "Only the keys and values in a provider's documentation make a load balancer private, not similar ones.",
   },
   {
-    name: 'a `Local` policy',
-    wrongIn: ['3905d44f'],
-    withoutTrigger: triggers.withoutDaemonSetConstraints,
+    name: 'variable',
+    wrongIn: beforePremises,
+    withoutTrigger: triggers.withoutPlaceholders,
     directions: [
-      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['throws', 'passes'], right: ['passes', 'throws'] },
-      { subjects: ['loadCluster'], asked: 'toDeliver', wrong: ['throws'], right: ['passes', 'fails'] },
-      { subjects: ['loadCluster'], asked: 'toDeliver', wrong: ['passes', 'fails'], right: ['throws'] },
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['fails'], right: ['throws'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes'], right: ['throws'] },
     ],
-    reason:
-      'A DaemonSet has a Pod on each node that satisfies its node selector and required affinity, and on no other.',
-  },
-  {
-    name: 'a TargetGroupBinding or an ALB action',
-    wrongIn: ['3905d44f'],
-    withoutTrigger: triggers.withoutAwsRoutes,
-    directions: [{ subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes'], right: ['throws'] }],
-    reason: "The AWS Load Balancer Controller registers the Service's Pods with a load balancer.",
+    reason: 'A placeholder is substituted before the object is applied, so its text denies no client.',
   },
 ]
 

@@ -21,6 +21,12 @@ const password = { 'auth-type': 'basic', 'auth-secret': 'staff' }
 const local = { externalTrafficPolicy: 'Local' }
 const forwarded = { 'use-forwarded-headers': 'true' }
 const internal = { 'networking.gke.io/load-balancer-type': 'Internal' }
+const aws = (keys) =>
+  Object.fromEntries(
+    Object.entries(keys).map(([key, value]) => [`service.beta.kubernetes.io/aws-load-balancer-${key}`, value]),
+  )
+const ipTargets = { type: 'external', scheme: 'internet-facing', 'nlb-target-type': 'ip' }
+const preserving = (value) => ({ 'target-group-attributes': `preserve_client_ip.enabled=${value}` })
 const common = [ingressClass('nginx'), ingressClass('internal'), passwords, ...application('web')]
 const front = (service = {}, settings = {}, annotations = {}, args = []) =>
   controller('ingress-nginx', { args: ['--enable-gateway-api', ...args], settings, service, annotations })
@@ -43,6 +49,10 @@ describe.each([
     ['a NodePort Service', [front({ type: 'NodePort' })], /Local/],
     ['a NodePort Service beside the load balancer', [front(local), nodePorts], /ClusterIP/],
     ['forwarded headers from any peer', [front(local, forwarded)], /proxy-real-ip-cidr/],
+    ['IP targets', [front(local, {}, aws(ipTargets))], /preserve_client_ip.enabled=true/],
+    ['IP targets and Nodes outside the list', [front(local, {}, aws(ipTargets)), node('192.168.0.5')], /preserve/],
+    ['an NLB that drops the address', [front(local, {}, aws({ type: 'nlb', ...preserving(false) }))], /preserve/],
+    ['a classic load balancer', [front(local, {}, aws({ 'backend-protocol': 'tcp' }))], /PROXY protocol/],
     ['enable-real-ip', [front(local, { 'enable-real-ip': 'true' })], /proxy-real-ip-cidr/],
     ['a header behind the PROXY protocol', [front({}, { ...forwarded, 'use-proxy-protocol': 'true' })], /real-ip/],
     ['the header of a snippet', [front(local, realIp)], /real-ip/],
@@ -55,11 +65,16 @@ describe.each([
     expect(await ask([...objects, site(office)])).toMatchObject({ verdict: 'unknown', fix: expect.stringMatching(fix) })
   })
 
-  const ipTargets = { 'service.beta.kubernetes.io/aws-load-balancer-nlb-target-type': 'ip' }
   it.each([
     ['the policy Local', [front(local)]],
     ['the PROXY protocol', [front({}, { 'use-proxy-protocol': 'true' })]],
-    ['IP targets', [front({}, {}, ipTargets)]],
+    ['IP targets that preserve the address', [front({}, {}, aws({ ...ipTargets, ...preserving(true) }))]],
+    ['IP targets and the PROXY protocol', [front({}, { 'use-proxy-protocol': 'true' }, aws(ipTargets))]],
+    ['instance targets and the policy Local', [front(local, {}, aws({ type: 'nlb' }))]],
+    [
+      'a classic load balancer whose header nginx trusts',
+      [front(local, { ...forwarded, 'proxy-real-ip-cidr': '10.0.0.0/16' }, aws({ 'backend-protocol': 'http' }))],
+    ],
     ['Nodes outside the list', [front(), node('192.168.0.5')]],
     ['narrow trusted proxies', [front(local, { ...forwarded, 'proxy-real-ip-cidr': '10.0.5.0/24' })]],
     ['an internal load balancer', [front({}, forwarded, internal)]],
@@ -171,7 +186,7 @@ describe.each([
       [front({}, {}, internal), node('198.51.100.1')],
       'unknown',
     ],
-    ['fails without a controller', [], 'fails'],
+    ['is undecided without a controller', [], 'unknown'],
   ])('%s', async (_, objects, verdict) => {
     expect((await ask([...objects, site])).verdict).toBe(verdict)
   })

@@ -5,9 +5,17 @@ import { buildRuleset, proxyOptions, simulatePacket } from '@kubewire/iptables-g
 import { parseIp, snapshotOf } from '@kubewire/kube-model'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { simulateController, translateCluster } from '@kubewire/nginx-gen/internal'
+import { loadCluster } from '@kubewire/testing'
 import { expect, it } from 'vitest'
-import { configMap } from './closed/objects.ts'
-import { client, closedVerdicts, forgedAddresses, nodeAddress, seededSites } from './closed/seeded-front.ts'
+import { configMap, loadRepository } from './closed/objects.ts'
+import {
+  client,
+  closedVerdicts,
+  forgedAddresses,
+  nodeAddress,
+  seededRepository,
+  seededSites,
+} from './closed/seeded-front.ts'
 import { forSeeds } from './for-seeds.ts'
 import { object } from './referee-cluster.ts'
 
@@ -47,25 +55,35 @@ function peersBehind({ policy }) {
   return outcomes[0].packet.isSnat ? [nodeAddress, '10.244.1.1'] : [client]
 }
 
-function getsIn(common, { name, front }) {
+function getsIn(common, { name, scheme = 'http' }, front) {
+  if (front.isInternal) return false
   const objects = [...common, slice('shop', name, 8080), configMap('edge', 'settings', front.settings)]
-  const options = { configMap: 'edge/settings', gateway: { ...offlineGatewayOptions, shared: ['*'] } }
+  const gateway = { ...offlineGatewayOptions, shared: ['*'] }
+  const options = { configMap: 'edge/settings', gateway, sslPassthrough: front.passesThrough ?? false }
   const model = translateCluster(snapshotOf(objects), options).value
   return peersBehind(front).some((clientAddress) =>
     forgedAddresses.some((forged) => {
-      const request = { host: `${name}.test`, clientAddress, headers: forged ? { 'x-forwarded-for': forged } : {} }
+      const headers = forged ? { 'x-forwarded-for': forged } : {}
+      const request = { scheme, host: `${name}.test`, clientAddress, headers }
       return simulateController(model, request).branches[0].decision.kind === 'proxied'
     }),
   )
 }
 
-it('calls no site closed that the client reaches', async () => {
+it.each([
+  ['rendered controllers', (random) => seededSites(random, random.integer(1, 2), 3), loadCluster],
+  [
+    'releases, passthrough, two controllers of one class and variables',
+    (random) => seededRepository(random, 3),
+    (files) => loadRepository(files, { isComplete: true }),
+  ],
+])('calls no site closed that the client reaches, with %s', async (_, draw, load) => {
   const counts = { closed: 0, open: 0 }
   await forSeeds(async (random) => {
-    const { sites, common, files } = seededSites(random, random.integer(1, 2), 3)
-    const verdicts = await closedVerdicts(files, sites)
+    const { sites, common, files } = draw(random)
+    const verdicts = await closedVerdicts(load(files), sites)
     for (const [at, site] of sites.entries()) {
-      const isOpen = getsIn(common, site)
+      const isOpen = [site.front, site.twin ?? []].flat().some((front) => getsIn(common, site, front))
       if (isOpen) expect(verdicts[at], JSON.stringify(site)).toEqual([])
       counts.open += Number(isOpen)
       counts.closed += Number(verdicts[at].length > 0)

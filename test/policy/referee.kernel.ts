@@ -8,6 +8,7 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { explain, printDiagnosis, readManifests } from '@kubewire/analysis'
+import { loadCluster } from '@kubewire/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { baseManifests } from '../../apps/kubewire/src/up/base-manifests.ts'
 import { demoNetwork } from '../../apps/kubewire/src/up/plan.ts'
@@ -162,7 +163,7 @@ describe.skipIf(whyNoDaemons() !== undefined)('explain and the daemons', () => {
           headers: { host: `${site.name}.test`, ...(forged && { 'x-forwarded-for': forged }) },
         }))
       const outcomes = await whileUp(textOf(running), () => attemptFrom('outside', sites.flatMap(jobsOf)))
-      const verdicts = await closedVerdicts(files, sites)
+      const verdicts = await closedVerdicts(loadCluster(files), sites)
       for (const [at, site] of sites.entries()) {
         const own = outcomes.slice(at * forgedAddresses.length, (at + 1) * forgedAddresses.length)
         const isOpen = own.some(({ found }) => found.some((outcome) => outcome !== 'fails'))

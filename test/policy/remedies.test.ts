@@ -335,3 +335,21 @@ it.each([
   }
   expect(await scenario([api, front()], keys, settings)).not.toMatch(/^not ok|# SKIP/m)
 })
+
+it('decides a sign of a private load balancer by private, in a scenario, an environment and on the command line', async () => {
+  const objects = [api, front({ internal: 'true' }, { ingressClassName: 'lan' })]
+  const isolated = [{ to: 'svc/shop/api' }]
+  const message = await scenario(objects, { isolated })
+  expect(await scenario(objects, { isolated }, scenarioKeysIn(message))).toContain('1 passed')
+  const environment = { sources: [{ directory: 'k8s' }], ...scenarioKeysIn(message) }
+  const root = writeFiles({
+    'k8s/all.yaml': yamlOf(objects),
+    'kubewire.yaml': JSON.stringify({ environments: { only: environment } }),
+    'test.yaml': JSON.stringify({ isolated }),
+  })
+  expect((await kubewire('test', join(root, 'test.yaml'))).text).toContain('1 passed')
+  expect((await kubewire('explain', url, '-f', root)).text).toContain('is listed as private')
+  expect((await kubewire('explain', url, '-f', join(root, 'k8s'))).text).toContain('pass --private lan')
+  expect((await kubewire('explain', url, '-f', join(root, 'k8s'), '--private', 'lan')).text).toContain('is listed')
+  expect(matchers.toIsolate(loadCluster(root), '', 'svc/shop/api').pass).toBe(true)
+})

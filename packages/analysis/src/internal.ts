@@ -63,6 +63,7 @@ export { controllerFlagNames, optionsOfControllerFlags, translateInput } from '.
 export { isUnreadableInput, mayHideObjects } from './input/input.ts'
 export { nftOptionsOf, usesNftables } from './input/nft-input.ts'
 export { podIndex } from './input/pod-index.ts'
+export { checkPrivateEntries, privateEntryForms, privateEntryPattern } from './input/private-entries.ts'
 export { checkNodeName, localAddresses, proxyOptionsOf, selectedNodeOf } from './input/proxy-input.ts'
 export { missingSecrets, type SecretName } from './input/referenced-secrets.ts'
 export { selectInput, selectInputs } from './input/select-input.ts'

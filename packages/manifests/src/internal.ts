@@ -13,7 +13,13 @@ export {
   readConfigAt,
   readNearestConfig,
 } from './environments/config.ts'
-export { configSchema, diffSections, type ProjectSettings, severities } from './environments/config-schema.ts'
+export {
+  configSchema,
+  diffSections,
+  type ProjectSettings,
+  privateEntries,
+  severities,
+} from './environments/config-schema.ts'
 export { createFileIndex, type FileIndex } from './environments/environment-files.ts'
 export { findArtifactDirectories } from './environments/flux-artifacts.ts'
 export {

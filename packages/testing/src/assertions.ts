@@ -62,6 +62,9 @@ export const matchers: {
    * Asserts that a client cannot reach the Pods of a Service or workload on any port, address, Ingress or route. Use it
    * for security rules: `.not.toReach` checks only one connection.
    *
+   * A pass means that the protections in the files deny this client, under the premises and assumptions of
+   * docs/reference/assumptions.md. A Pod that forwards requests, such as a tunnel, is a client of its own.
+   *
    * @example
    * assertThat(cluster).toIsolate('deploy/shop/web', 'sts/shop/db')
    */

@@ -45,6 +45,9 @@ declare global {
       /**
        * Asserts that a client cannot reach a Service or workload on any port or route.
        *
+       * A pass means that the protections in the files deny this client, under the premises and assumptions of
+       * docs/reference/assumptions.md. A Pod that forwards requests, such as a tunnel, is a client of its own.
+       *
        * @param from - as for `toReach`
        * @param to - `svc/shop/db` or `sts/shop/db`
        */

@@ -3,6 +3,7 @@
 
 import { type ExplainOptions, type IngressOptions, type Input, InputError } from '@kubewire/analysis'
 import {
+  checkPrivateEntries,
   isAnalysedKind,
   isUnreadableInput,
   otherCreationOrders,
@@ -50,6 +51,11 @@ export interface LoadOptions {
    * of unknown.
    */
   readonly isComplete?: boolean
+  /**
+   * The classes, Gateways and Services whose address is known to be private, such as `internal`, `gateway/edge/lan` or
+   * `svc/edge/nginx`.
+   */
+  readonly private?: readonly string[]
   /** The node whose Service rules are tested; default: the first Node by name, else `node-1`. */
   readonly node?: string
   /**
@@ -119,6 +125,7 @@ export function loadCluster(
   const { complete: isComplete = false, networks } = environment
   return buildClusterUnderTest(input, {
     isComplete,
+    ...(environment.private && { private: environment.private }),
     ...(networks?.pods && { podCidr: networks.pods.join() }),
     ...withoutUndefined(options),
     ingress: { ...controllerOptionsIn(environment), ...withoutUndefined(options.ingress) },
@@ -140,6 +147,7 @@ function buildClusterUnderTest(loadedInput: Input, options: LoadOptions): Cluste
   const isComplete = options.isComplete === true
   const settings = {
     isComplete,
+    private: checkPrivateEntries(options.private),
     ingress: options.ingress ?? {},
     corefile: options.corefile === undefined ? undefined : { text: options.corefile, fileName: 'Corefile' },
   }

@@ -23,6 +23,9 @@ export interface ReachMatchers {
    * Asserts that a client cannot reach the Pods of a Service or workload on any port, address, Ingress or
    * route. It throws, even with `.not`, if the manifests do not determine the result or lack either end.
    *
+   * A pass means that the protections in the files deny this client, under the premises and assumptions of
+   * docs/reference/assumptions.md. A Pod that forwards requests, such as a tunnel, is a client of its own.
+   *
    * @param from - as for `toReach`
    * @param to - `svc/shop/db` or `sts/shop/db`
    */

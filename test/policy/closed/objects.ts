@@ -1,6 +1,10 @@
 // Builders for the properties about closed URLs. Every application is in the namespace `shop`.
 
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type { KubeObject } from '@kubewire/kube-model'
+import { type ClusterUnderTest, type LoadOptions, loadCluster } from '@kubewire/testing'
 import { object } from '../referee-cluster.ts'
 
 export const configMap = (namespace: string, name: string, data: object): KubeObject =>
@@ -50,20 +54,21 @@ interface Installation {
   /** Fields of the Service's spec. Without them, there is no Service. */
   readonly service?: object
   readonly annotations?: object
+  readonly image?: string
 }
 
 /** A controller in the namespace `name`, as a chart installs it. */
 export function controller(
   name: string,
-  { args, settings, service, annotations }: Installation,
+  { args, settings, service, annotations, image = `registry.example.org/${name}:1.15.1` }: Installation,
 ): readonly KubeObject[] {
   const labels = { 'app.kubernetes.io/name': name }
   const fullName = `${name}-controller`
   const container = {
     name: 'controller',
-    image: `registry.example.org/${name}:1.15.1`,
+    image,
     args: ['/nginx-ingress-controller', `--configmap=${name}/${fullName}`, ...args],
-    ports: [{ containerPort: 80 }],
+    ports: [{ containerPort: 80 }, { containerPort: 443 }],
   }
   const template = { metadata: { labels }, spec: { containers: [container] } }
   const spec = { type: 'LoadBalancer', selector: labels, ports: [{ name: 'http', port: 80 }], ...service }
@@ -79,3 +84,26 @@ export const ingressClass = (name: string, controllerName = 'k8s.io/ingress-ngin
 
 /** The arguments of a second controller, which serves the Gateways. */
 export const secondArgs = ['--ingress-class=next', '--controller-class=k8s.io/next', '--enable-gateway-api']
+
+/** A release of a remote chart, which rule tests do not render. */
+export function release(tool: 'Flux' | 'Argo CD', name: string, values: object, chart = 'ingress-nginx'): KubeObject {
+  const repoURL = 'https://charts.example.org'
+  const sourceRef = { kind: 'HelmRepository', name: 'charts' }
+  const source = { repoURL, chart, targetRevision: '4.15.1', helm: { valuesObject: values } }
+  return tool === 'Flux'
+    ? object('helm.toolkit.fluxcd.io/v2 HelmRelease', name, name, {
+        spec: { chart: { spec: { chart, sourceRef } }, values },
+      })
+    : object('argoproj.io/v1alpha1 Application', 'argocd', name, { spec: { source, destination: { namespace: name } } })
+}
+
+/** Loads the objects as a repository, so that its releases are read. */
+export function loadRepository(objects: readonly KubeObject[], options: LoadOptions = {}): ClusterUnderTest {
+  const directory = mkdtempSync(join(tmpdir(), 'kwtest-closed-'))
+  try {
+    writeFileSync(join(directory, 'all.yaml'), objects.map((one) => `---\n${JSON.stringify(one)}\n`).join(''))
+    return loadCluster(directory, options)
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+}

@@ -3,10 +3,19 @@
 
 import { explain } from '@kubewire/analysis'
 import type { KubeObject } from '@kubewire/kube-model'
-import { assertThat, loadCluster } from '@kubewire/testing'
+import { assertThat, type ClusterUnderTest } from '@kubewire/testing'
 import type { Seeded } from '../../differential/seeded.ts'
 import { object } from '../referee-cluster.ts'
-import { application, controller, ingressClass, ingressWith, passwords, routeWith, secondArgs } from './objects.ts'
+import {
+  application,
+  controller,
+  ingressClass,
+  ingressWith,
+  passwords,
+  release,
+  routeWith,
+  secondArgs,
+} from './objects.ts'
 
 /** The client, node and Pod network of `kubewire up`. */
 export const client = '192.0.2.99'
@@ -23,12 +32,17 @@ export interface Front {
   readonly name: string
   readonly policy: string
   readonly settings: object
+  readonly isInternal?: boolean
+  readonly passesThrough?: boolean
 }
 
 export interface Site {
   readonly name: string
   readonly front: Front
   readonly objects: readonly KubeObject[]
+  /** A second controller of its class. */
+  readonly twin?: Front
+  readonly scheme?: string
 }
 
 function seededFront(random: Seeded, ranges: readonly string[], name: string): Front {
@@ -97,9 +111,64 @@ export function seededSites(random: Seeded, controllerCount: number, siteCount: 
   return { first, sites, common, files }
 }
 
+/**
+ * Draws one controller and its sites, and files that show less than the cluster has. The controller may be an unrendered
+ * release or absent, a second one may have its class, and a list may be a variable. `common` has the true objects.
+ */
+export function seededRepository(random: Seeded, siteCount: number) {
+  const form = random.pick(['rendered', 'rendered', 'Flux', 'Argo CD', 'absent'] as const)
+  const draw = (name: string): Front => ({
+    ...seededFront(random, usualRanges, name),
+    isInternal: random.chance(0.25),
+    passesThrough: random.chance(0.5),
+  })
+  // An absent controller is assumed to see the client's address.
+  const front = { ...draw('ingress-ts'), ...(form === 'absent' && { policy: 'Local', settings: {} }) }
+  const twin = form !== 'absent' && random.chance(0.4) ? draw('ingress-nginx') : undefined
+  const sites = Array.from({ length: siteCount }, (_, at): Site => {
+    const name = `site-${at}`
+    const list = { 'allowlist-source-range': random.pick([...usualRanges, `${client}/32`]) }
+    const keys = random.pick([{}, list, list, list, password, { ...list, ...password, satisfy: 'any' }])
+    if (random.chance(0.25)) return { name, front, objects: routeWith(name, keys) }
+    const isPassthrough = random.chance(0.3)
+    const objects = [ingressWith(name, { ...keys, ...(isPassthrough && { 'ssl-passthrough': 'true' }) })]
+    return { name, front, objects, ...(twin && { twin }), ...(isPassthrough && { scheme: 'https' }) }
+  })
+  const install = (one: Front, as: typeof form, servesGateways: boolean): readonly KubeObject[] => {
+    const { name, policy, settings, isInternal, passesThrough } = one
+    const annotations = isInternal ? { 'networking.gke.io/load-balancer-type': 'Internal' } : {}
+    const flags = { ...(passesThrough && { 'enable-ssl-passthrough': 'true' }) }
+    if (as === 'absent') return []
+    if (as !== 'rendered') {
+      const service = { externalTrafficPolicy: policy, annotations }
+      const values = {
+        controller: { service, config: settings, extraArgs: flags },
+        gatewayAPI: { enabled: servesGateways },
+      }
+      return [release(as, name, values, name)]
+    }
+    const args = [...Object.keys(flags), ...(servesGateways ? ['enable-gateway-api'] : [])].map((flag) => `--${flag}`)
+    const ports = [80, 443].map((port) => ({ name: `port-${port}`, port }))
+    return controller(name, { args, settings, annotations, service: { externalTrafficPolicy: policy, ports } })
+  }
+  const withVariable = (one: KubeObject): KubeObject =>
+    random.chance(0.2) ? JSON.parse(JSON.stringify(one).replace(/(?<=source-range":")[^"]+/, `$$\{LAN}`)) : one
+  const shared = [ingressClass('nginx'), passwords, ...sites.flatMap(({ name }) => application(name))]
+  const routing = sites.flatMap(({ objects }) => objects)
+  const installed = [
+    install(front, form, true),
+    twin ? install(twin, random.pick(['rendered', 'Flux', 'Argo CD'] as const), false) : [],
+  ]
+  const files = [
+    ...shared,
+    ...routing.map(withVariable),
+    ...(random.chance(0.5) ? installed : installed.toReversed()).flat(),
+  ]
+  return { sites, common: [...shared, ...routing], files }
+}
+
 /** Returns, for each site, the tools that call it closed to the client. */
-export async function closedVerdicts(files: readonly KubeObject[], sites: readonly Site[]): Promise<string[][]> {
-  const cluster = loadCluster(files)
+export async function closedVerdicts(cluster: ClusterUnderTest, sites: readonly Site[]): Promise<string[][]> {
   const passes = async (assertion: () => unknown): Promise<boolean> => {
     try {
       await assertion()
@@ -109,8 +178,8 @@ export async function closedVerdicts(files: readonly KubeObject[], sites: readon
       return false
     }
   }
-  const verdictsOf = async ({ name }: Site): Promise<string[]> => {
-    const to = `http://${name}.test/`
+  const verdictsOf = async ({ name, scheme = 'http' }: Site): Promise<string[]> => {
+    const to = `${scheme}://${name}.test/`
     const results = {
       explain: (await explain(cluster.input, { from: client, to, credentials: ['none'] })).verdict === 'fails',
       'not.toReach': await passes(() => assertThat(cluster).not.toReach(client, to)),

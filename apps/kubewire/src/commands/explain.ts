@@ -11,6 +11,7 @@ import {
 } from '@kubewire/analysis'
 import {
   assertSafeProbeRequest,
+  checkPrivateEntries,
   describeSkipped,
   isUnreadableInput,
   parseConnectionTarget,
@@ -47,6 +48,11 @@ const flags = {
   header: { kind: 'array', default: [], help: "request header 'Name: value'; may be repeated", shorthand: 'H' },
   resolve: { kind: 'string', default: '', help: "HOST:PORT:ADDRESS, as for curl: the address of the URL's host" },
   complete: { kind: 'bool', default: false, help: 'the files are the whole cluster: what they lack does not exist' },
+  private: {
+    kind: 'array',
+    default: [],
+    help: 'a class, gateway/NAMESPACE/NAME or svc/NAMESPACE/NAME whose address is private; may be repeated',
+  },
   probe: {
     kind: 'bool',
     default: false,
@@ -94,6 +100,7 @@ export const command: CliCommand = defineCommand({
     const options = {
       syntax: 'command' as const,
       isComplete: values.complete,
+      private: checkPrivateEntries(values.private),
       ingress: ingressOptionsOf(values, explicitFlags),
       // The simulated kube-proxy gets the `--config` file and the input's Pod CIDRs. Its other flags are left unset.
       proxy: await readProxySettings(

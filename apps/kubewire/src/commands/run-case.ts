@@ -18,7 +18,7 @@ import { writeStderrLines } from '../output/output.ts'
 import type { ClusterLoader } from './load-scenario-cluster.ts'
 
 const { cluster, complete, podCidr } = commonFileKeys
-const clusterKeys = partial(object({ cluster, complete, podCidr }))
+const clusterKeys = partial(object({ cluster, complete, podCidr, private: commonFileKeys.private }))
 
 /**
  * Runs a scenario. An unexpected error while evaluating it, or a scenario without assertions, gives one failed probe.
@@ -47,7 +47,9 @@ export async function runCase(scenario: ParsedCase, load: ClusterLoader, output:
     durationMs: Math.round(performance.now() - startMs),
   })
   try {
-    const keys = { complete: environment?.complete, ...parse(clusterKeys, file.data) }
+    const own = parse(clusterKeys, file.data)
+    const privateNames = [...(environment?.private ?? []), ...(own.private ?? [])]
+    const keys = { complete: environment?.complete, ...own, private: privateNames }
     const manifests = clusterWith?.(keys)
     const onNote = (note: string): void => writeStderrLines(output, [`${file.path}: ${note}`])
     return resultOf(await area.run(file, { manifests, environment, onNote }))

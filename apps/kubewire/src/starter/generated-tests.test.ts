@@ -35,3 +35,12 @@ it('does not choose between two values of a setting, but keeps one that only one
   expect(update(['a'], update(['a']) + conflict('complete: true\n', 'complete: false\n'))).toBeUndefined()
   expect(update(['a'], update(['a']) + conflict(generatedLine('b'), 'complete: true\n'))).toContain('complete: true')
 })
+
+it('names the generated denials and logins that it drops', () => {
+  const connections = [{ to: 'a', expect: { verdict: 'fails' } }, { to: 'b' }]
+  const { text } = updateTests('a', { connections, requireLogin: [{ to: 'c' }] }, undefined)
+  expect(updateTests('a', { connections: [], requireLogin: [] }, text).dropped).toEqual([
+    'connections {to: a, expect: {verdict: fails}}',
+    'requireLogin {to: c}',
+  ])
+})

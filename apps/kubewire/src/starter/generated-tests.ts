@@ -22,6 +22,8 @@ export interface UpdatedTests {
   readonly text: string | undefined
   /** The number of assertions that a user wrote or edited. */
   readonly handWrittenCount: number
+  /** The generated assertions of a denial or a login that were removed, each as its list's key and its text. */
+  readonly dropped: readonly string[]
 }
 
 const assertionKeys = ['connections', 'requireLogin'] as const
@@ -64,14 +66,16 @@ export function updateTests(
   let text = withoutConflicts(oldText ?? headerOnlyText)
   if (text === undefined) return undefined
   let handWrittenCount = 0
+  const dropped: string[] = []
   if (parseDocument(text).get('environment') !== environment) return undefined
   for (const listKey of assertionKeys) {
     const updated = updateList(text, listKey, wantedAssertions[listKey])
     if (updated === undefined) return undefined
     text = updated.text
     handWrittenCount += updated.handWrittenCount
+    dropped.push(...updated.dropped)
   }
-  return { text: text === headerOnlyText ? undefined : text, handWrittenCount }
+  return { text: text === headerOnlyText ? undefined : text, handWrittenCount, dropped }
 }
 
 /**
@@ -112,13 +116,13 @@ function updateList(
   text: string,
   listKey: string,
   wantedAssertions: readonly object[],
-): { text: string; handWrittenCount: number } | undefined {
+): (UpdatedTests & { readonly text: string }) | undefined {
   const list = readList(text, listKey)
   if (list === undefined) return undefined
   const { items, keyLine, indent } = list
   const print = (assertion: object): string => printAssertionLine(listKey, assertion, indent)
   if (keyLine === undefined)
-    return { text: appendItems(text, list, listKey, wantedAssertions.map(print)), handWrittenCount: 0 }
+    return { text: appendItems(text, list, listKey, wantedAssertions.map(print)), handWrittenCount: 0, dropped: [] }
 
   // Assertions are compared by the digest of their content, so their formatting does not matter.
   const present = new Map(items.map((item) => [item.digest, item]))
@@ -135,7 +139,10 @@ function updateList(
   // If the list becomes empty, remove its key too.
   const becomesEmpty = stale.length === items.length && added.length === 0
   const updated = replaceLines(text, [...added, ...stale, ...(becomesEmpty ? [keyLine] : [])])
-  return { text: updated, handWrittenCount: items.filter(({ isGenerated }) => !isGenerated).length }
+  const dropped = stale
+    .filter(({ isDenial }) => isDenial || listKey === 'requireLogin')
+    .map(({ from, to }) => `${listKey} ${text.slice(from, to).replace(/^\s*- | # generated \w+\s*$/g, '')}`)
+  return { text: updated, handWrittenCount: items.filter(({ isGenerated }) => !isGenerated).length, dropped }
 }
 
 interface AssertionList {
@@ -178,6 +185,7 @@ interface ListItem extends LineRange {
   readonly digest: string
   /** Whether the line ends in the checksum of its content, so that no user wrote or edited it. */
   readonly isGenerated: boolean
+  readonly isDenial: boolean
 }
 
 function readListItem(text: string, document: Document, listKey: string, node: Node): ListItem {
@@ -185,7 +193,7 @@ function readListItem(text: string, document: Document, listKey: string, node: N
   const value = node.toJS(document)
   const line = text.slice(from, to).trim()
   const isGenerated = line.startsWith('- {') && line.endsWith(checksumComment(listKey, value))
-  return { from, to, digest: digestOf(value), isGenerated }
+  return { from, to, digest: digestOf(value), isGenerated, isDenial: value?.expect?.verdict === 'fails' }
 }
 
 /** Lines to remove, and the text to put in their place. */

@@ -104,5 +104,9 @@ export function passesLint(
 }
 
 function analysisOptionsOf(environment: Environment): Parameters<typeof generateCurrentAssertions>[1] {
-  return { isComplete: environment.complete ?? false, ingress: controllerOptionsIn(environment) }
+  return {
+    isComplete: environment.complete ?? false,
+    private: environment.private,
+    ingress: controllerOptionsIn(environment),
+  }
 }

@@ -17,7 +17,8 @@ import { describeOutdatedSteps, vendoredKubewirePath } from './workflow.ts'
 export function applyTestFileUpdate({ path, oldText, updated }: PlannedScenarioFile): readonly string[] {
   if (updated === undefined)
     return [`did not update ${path}: it must parse, name its environment, and have its lists in block style`]
-  const { text, handWrittenCount } = updated
+  const { text, handWrittenCount, dropped } = updated
+  const droppedNotes = dropped.map((assertion) => `dropped from ${path}: ${assertion}`)
   const handWrittenNotes =
     handWrittenCount > 0
       ? [
@@ -28,11 +29,11 @@ export function applyTestFileUpdate({ path, oldText, updated }: PlannedScenarioF
   // Without `text`, no assertion is left, so the file is not needed.
   if (text === undefined) {
     guardWrite(path, () => rmSync(path))
-    return [`removed ${path}`, ...handWrittenNotes]
+    return [`removed ${path}`, ...droppedNotes, ...handWrittenNotes]
   }
   guardWrite(path, () => mkdirSync(dirname(path), { recursive: true }))
   writeTextFile(path, text)
-  return [`updated ${path}`, ...handWrittenNotes]
+  return [`updated ${path}`, ...droppedNotes, ...handWrittenNotes]
 }
 
 /**

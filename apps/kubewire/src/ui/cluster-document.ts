@@ -13,6 +13,8 @@ export interface ClusterDocument {
   readonly isCluster: boolean
   /** Whether kubewire.yaml declares the files to be the whole cluster. */
   readonly isComplete?: boolean
+  /** The classes, Gateways and Services that kubewire.yaml declares to be private. */
+  readonly private?: readonly string[]
   /** Increases whenever the input changes. */
   readonly generation: number
   /** The objects of the kinds that the DNS, proxy and ingress libraries read. */

@@ -49,6 +49,8 @@ export interface InferredController {
   readonly ignoredIngresses: readonly Ingress[]
   /** The version of ingress-nginx, if its defaults apply. */
   readonly version: RunningVersion | undefined
+  /** True if the input has its container, with the image of ingress-ts. */
+  readonly isIngressTs: boolean
   /** The flags and ConfigMap data of the translation, which include the defaults of `version`. */
   readonly effective: { readonly options: IngressOptions; readonly config: { readonly [key: string]: string } }
   readonly unknownSettings: UnknownSettings
@@ -133,6 +135,7 @@ function buildController(input: Input, request: ControllerRequest): InferredCont
       code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
     ),
     version,
+    isIngressTs: ingressTsImage.test(installed?.image ?? ''),
     effective,
     unknownSettings,
     doubtfulIngresses: [
@@ -154,13 +157,15 @@ export function isSameInstallation(a: InferredController, b: InferredController)
   return a === b || (a.optionsFromArgs !== undefined && deepEqual(a.optionsFromArgs, b.optionsFromArgs))
 }
 
+const ingressTsImage = /ingress-ts|kubewire/
+
 function findUnknownSettings(
   { input, isComplete }: KnownObjects,
   { configMap, allowsUnsafeSnippets }: IngressOptions,
   image: string | undefined,
 ): UnknownSettings {
   const hasConfigMap = configMap === '' || configMapNamed(input.snapshot, configMap) !== undefined
-  const isIngressTs = image === undefined ? isComplete : /ingress-ts|kubewire/.test(image)
+  const isIngressTs = image === undefined ? isComplete : ingressTsImage.test(image)
   const isUnknown = !hasConfigMap && !hasAllOfKind(input, isComplete, 'ConfigMap', configMap?.split('/')[0])
   return {
     configMap: isUnknown,

@@ -4,6 +4,8 @@
 /** A fact that the user can state instead of adding objects. */
 export type Setting =
   | { readonly name: 'complete' | 'podCidr' | 'from' | 'credentials' }
+  /** The class, Gateway or Service to list under `private`. */
+  | { readonly name: 'private'; readonly entry: string }
   /** The request's Host header. `value` is an example. */
   | { readonly name: 'host'; readonly value: string }
   /** Keys of the ingress controller's ConfigMap. */

@@ -23,6 +23,8 @@ export interface Doubt {
   readonly allowsExpected?: boolean
 }
 
+export const placeholderFix = 'give it a value, as under variables in kubewire.yaml'
+
 /** The objects, and whether they are declared to be the whole cluster. */
 export interface KnownObjects {
   readonly input: Input

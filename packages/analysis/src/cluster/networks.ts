@@ -19,7 +19,7 @@ import type { KnownObjects } from './doubt.ts'
 
 const parseCidrs = (texts: readonly string[]): readonly Cidr[] => texts.flatMap((text) => parseCidr(text) ?? [])
 
-const privateRanges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7']
+export const privateRanges: readonly string[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7']
 
 /** The private address ranges of RFC 1918 and RFC 4193. */
 export const privateNetworks: readonly Cidr[] = parseCidrs(privateRanges)

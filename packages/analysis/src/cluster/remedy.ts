@@ -51,6 +51,16 @@ function printSetting(setting: Setting, syntax: RemedySyntax): string | undefine
     if (syntax === 'scenario') return `set ${keys} in the scenario's configMap`
     return syntax === 'command' ? `set ${keys} under controller.config in kubewire.yaml` : undefined
   }
+  if (setting.name === 'private') {
+    const { entry } = setting
+    const line = {
+      command: `pass --private ${entry}`,
+      scenario: `set private: [${entry}]`,
+      matcher: `pass { private: ['${entry}'] } to loadCluster`,
+      library: `pass { private: ['${entry}'] }`,
+    }
+    return `${line[syntax]} if its address is private`
+  }
   if (setting.name === 'host') {
     const header = `Host: ${setting.value}`
     if (syntax === 'command') return `pass it with -H '${header}'`

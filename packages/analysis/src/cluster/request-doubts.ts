@@ -188,7 +188,8 @@ export function ingressDoubts(
 /** The annotations that affect every path of a host. */
 const hostAnnotation = /\/(?:server-snippet|app-root|auth-tls-secret|ssl-passthrough)$/
 
-function mayAffect(ingress: Ingress, request: SimulatedRequest, { server, location }: Decision): boolean {
+/** Reports whether an Ingress takes part in the decision about a request, or would if the controller accepted it. */
+export function mayAffect(ingress: Ingress, request: SimulatedRequest, { server, location }: Decision): boolean {
   const host = hostOf(request)
   const serverHost = server?.host ?? '_'
   const claims = listHostClaims(ingress).filter((claim) => {

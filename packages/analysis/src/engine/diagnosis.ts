@@ -64,7 +64,9 @@ export async function followConnection(
   if (service === undefined) return hops
   // The external client cannot reach the Service directly, so try the Ingresses and routes that publish it.
   const bestPublishedPath = bestByVerdict(
-    findPublishedPaths(context, service, target.port, (request) => followPublishedHost(context, first, request)),
+    findPublishedPaths(context, service, target.port, (sampling, request) =>
+      followPublishedHost(sampling, first, request),
+    ),
   )
   if (bestPublishedPath === undefined || verdictOf(bestPublishedPath.hops) === 'fails') return hops
   context.notes.add(`from outside, the way to the Service is ${bestPublishedPath.name}`)
@@ -135,6 +137,8 @@ export function buildDiagnosis(
       otherPaths: _paths,
       isBypassable: _bypass,
       premise: _premise,
+      isPrivate: _private,
+      exemptRanges: _exempt,
       doubt,
       ...fields
     }): Hop => {

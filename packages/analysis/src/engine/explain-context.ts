@@ -24,6 +24,11 @@ export interface ExplainOptions {
    * gives the verdict `unknown`.
    */
   readonly isComplete?: boolean
+  /**
+   * The classes, Gateways and Services whose address is known to be private, such as `internal`, `gateway/edge/lan` or
+   * `svc/edge/nginx`. It does not override a setting that makes a load balancer public.
+   */
+  readonly private?: readonly string[] | undefined
   /** The flags of the ingress-nginx or ingress-ts controller. Defaults to the flags of its workload in the input. */
   readonly ingress?: IngressOptions
   /** The configuration of kube-proxy. */
@@ -63,8 +68,10 @@ export interface ExplainContext {
   readonly unverifiedNotes: Map<string, Pick<Hop, 'stage' | 'objects'>>
   /** True if an external client can also reach internal Ingresses and Gateways. */
   readonly isOnPrivateNetwork?: boolean
-  /** True to judge a client by its own address and load balancer, even if it may get around them. */
+  /** True to take each simulated denial as it is, even if the client may get around it or one of its premises fails. */
   readonly ignoresBypasses?: boolean
+  /** The Ingress or route for whose rule the request is a sample, so that a denial must hold for every request. */
+  readonly sampledOwner?: ObjectRef
   /** The backends that the connection has reached so far. */
   readonly reachedBackends: Arrival[]
   /** Reports whether the input has all such objects, so that a missing one does not exist. */

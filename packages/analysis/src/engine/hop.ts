@@ -135,6 +135,10 @@ export interface EngineHop extends Hop, Pick<HopProblem, 'candidateFixes'> {
   readonly backend?: RoutedBackend
   /** True if the hop denies the client, but the input shows a way around that. */
   readonly isBypassable?: boolean
+  /** True if a private load balancer denies the client. */
+  readonly isPrivate?: boolean
+  /** For a login: the source ranges that `satisfy: any` exempts from it. */
+  readonly exemptRanges?: readonly string[]
   /** On the last hop of a fork: the branches that are not reported. */
   readonly otherPaths?: readonly (readonly EngineHop[])[]
 }

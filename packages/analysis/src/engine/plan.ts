@@ -3,13 +3,15 @@
 // finished results (`Hop`), steps still to run (`PendingStep`) and branches (`Fork`); `runPlan` in hops.ts runs it.
 // A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
-import { type Ip, type ObjectRef, parseIp, type Service } from '@kubewire/kube-model'
+import { type Ingress, type Ip, type ObjectRef, parseIp, type Service } from '@kubewire/kube-model'
+import type { Decision } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../cluster/controllers.ts'
 import type { Doubt } from '../cluster/doubt.ts'
-import type { LoadBalancerScope } from '../input/access.ts'
+import type { Installation } from '../cluster/installations.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import type { ServiceEntryPoint } from '../input/service-entry-points.ts'
 import type { Direction, Flow, FlowEnd } from '../policy/network-policy.ts'
+import type { PrivateScope } from './access/balancer-scope.ts'
 import { combineAlternatives, combineTrafficShares } from './combine-paths.ts'
 import type { SimulatedLookup } from './dns/look-up.ts'
 import type { Hop } from './hop.ts'
@@ -126,8 +128,14 @@ export interface EntryPoint {
     /** True if ingress-ts creates a Service for it, which is not in the input. */
     readonly hasGeneratedService: boolean
   }
-  /** Whether its load balancer is internal, and the object that configures this. Absent if a Service decides that. */
-  readonly loadBalancerScope?: LoadBalancerScope & { readonly object: ObjectRef }
+  /** The Ingresses of the class that match the host. */
+  readonly ingresses: readonly Ingress[]
+  /** The entries of the setting `private` that name it. */
+  readonly names: readonly string[]
+  /** Returns the unrendered releases of its controller, if that has no Pods in the input. */
+  releases(): readonly Installation[]
+  /** Returns why its address is private. Undefined if it is public, or if its load balancers' Services decide that. */
+  scope(): PrivateScope | undefined
   /**
    * Whether the port serves HTTP requests or TLS, TCP or UDP streams. Undefined if there is no listener on the port.
    */
@@ -139,6 +147,8 @@ export interface EntryPoint {
 /** What a controller does with a request. */
 export interface RouteResult {
   readonly plan: StepPlan
+  /** What the simulated nginx does with a request for an Ingress. */
+  readonly decision?: Decision | undefined
   /** The target URL, if the response is a redirect. */
   readonly redirectUrl?: string | undefined
   /** Returns the request that a backend Service receives. Absent if that is not known. */

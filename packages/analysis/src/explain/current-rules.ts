@@ -7,6 +7,7 @@
 
 import { printRef } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
+import { printRemedy } from '../cluster/remedy.ts'
 import { uniqueByJsonKey } from '../diff/samples/clients.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, decidingHop } from '../engine/hop.ts'
@@ -59,8 +60,12 @@ export async function generateCurrentAssertions(input: Input, options: ExplainOp
       expectations.push(...(await explainAtRangeBoundaries(explainFrom, rangeLists)).flatMap(boundaryExpectation))
     }
     const bypasses = expectations.flatMap(({ diagnosis: { bypassed } }) => bypassed ?? [])
-    for (const { cause, fix } of uniqueByJsonKey(bypasses, (one) => one.fix))
-      assertions.uncoveredUrlNotes.push(`${sampleRequest.to} may be open to denied clients: ${cause?.message}; ${fix}`)
+    for (const { cause, fix, doubt } of uniqueByJsonKey(bypasses, (one) => one.fix)) {
+      const remedy = doubt ? printRemedy(fix, doubt, 'scenario') : fix
+      assertions.uncoveredUrlNotes.push(
+        `${sampleRequest.to} may be open to denied clients: ${cause?.message}; ${remedy}`,
+      )
+    }
     for (const { from, credentials, expect } of expectations.filter(({ diagnosis }) => !diagnosis.bypassed))
       assertions.connections.push({
         ...requestFields(sampleRequest, request, from),

@@ -14,6 +14,7 @@ import { parseConnectionTarget, type Question } from '../engine/read-question.ts
 import { ArgumentError } from '../errors.ts'
 import { duplicateObjectRefs } from '../input/environments.ts'
 import { type Source, toInput } from '../input/to-input.ts'
+import { hasVendorLogin } from './vendor-login.ts'
 
 /** Whether authentication is required, and the diagnosis of the request without credentials. */
 export interface AuthCheckResult {
@@ -62,7 +63,7 @@ export function explainAuth(source: Source, request: Question, options: EngineOp
       ]
     : path
   return {
-    authentication: inferAuthRequirement(hops),
+    authentication: hasVendorLogin(context.input, hops, target.host) ? 'required' : inferAuthRequirement(hops),
     diagnosis: buildDiagnosis(context, `${request.from || 'a client outside'} → ${request.to}`, hops),
   }
 }

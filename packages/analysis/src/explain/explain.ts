@@ -13,7 +13,15 @@ import {
   type ExplainContext,
   type ExplainOptions,
 } from '../engine/explain-context.ts'
-import { backendsOf, type Diagnosis, doubtfulHops, type Hop, type RoutedBackend, verdictOf } from '../engine/hop.ts'
+import {
+  backendsOf,
+  type Diagnosis,
+  doubtfulHops,
+  type EngineHop,
+  type Hop,
+  type RoutedBackend,
+  verdictOf,
+} from '../engine/hop.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import { ArgumentError } from '../errors.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -45,7 +53,7 @@ export interface ConnectionAnswer extends Diagnosis {
   /** Includes Services that are not in the input. Empty if the verdict is `fails`, and undefined if the route is in doubt. */
   readonly routedBackends: readonly RoutedBackend[] | undefined
   /** The hop that denies the client, if a way around it is what keeps the verdict from being `fails`. */
-  readonly bypassed?: Hop | undefined
+  readonly bypassed?: EngineHop | undefined
 }
 
 /**

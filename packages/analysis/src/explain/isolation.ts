@@ -162,7 +162,7 @@ function servicePaths(context: ExplainContext, from: FlowEnd, service: Service):
   // cluster can also send it directly to the controller's Pods. The port `''` selects all of the Service's ports.
   const senders = isExternalClient(context, from) ? [followPublishedHost] : [followPublishedHost, throughControllerPods]
   const published = senders.flatMap((send) =>
-    findPublishedPaths(context, service, '', (question) => send(context, from, question)),
+    findPublishedPaths(context, service, '', (sampling, question) => send(sampling, from, question)),
   )
   // A path that fails only at the backend opens as soon as the backend works, so it does not count as closed.
   return [...exposed, ...published].map((path) => {

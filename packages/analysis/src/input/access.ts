@@ -1,5 +1,6 @@
 // Infers from names, annotations and parameters which clients can connect to a load balancer, Ingress class or Gateway.
-// Cloud load balancers are not simulated, so `explain` and `diff` rely on these heuristics.
+// What these patterns find is a *sign*. `diff` reports the loss of one, but a sign decides no denial: see
+// private-balancers.ts.
 
 import type { Ingress, Service } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -37,7 +38,7 @@ export function replacesClientAddress({ metadata, spec }: Service): boolean {
 }
 
 /** Whether a load balancer is on a private network. */
-export interface LoadBalancerScope {
+interface LoadBalancerScope {
   readonly isInternal: boolean
   /** True if an annotation makes it internal explicitly, rather than a name or a default suggesting it. */
   readonly isInternalByAnnotation: boolean
@@ -72,6 +73,8 @@ export const allowsWholeIpFamily = (
 interface GatewayAccess extends LoadBalancerScope {
   /** The allowed source ranges from the Gateway's annotations and parameters, other than those in `nginxAllowlist`. */
   readonly loadBalancerRanges: readonly string[]
+  /** The same ranges by their key. */
+  readonly rangesByKey: readonly (readonly [key: string, ranges: readonly string[]])[]
   /** The allowlist in the Gateway's own parameters, which nginx applies. `nginxDenylist` is the denylist there. */
   readonly nginxAllowlist: readonly string[]
   readonly nginxDenylist: readonly string[]
@@ -116,12 +119,14 @@ export function inferGatewayAccess(
   const seemsInternal =
     [metadata?.name, spec?.gatewayClassName].some(isInternalName) || parameters['service-type'] === 'ClusterIP'
   const hasRanges = isApplied && (splitList(parameters['service-type'])[0] ?? defaultServiceType) !== 'NodePort'
+  const rangesByKey = Object.entries(hasRanges ? { ...metadata?.annotations, ...annotations, ...parameters } : {})
+    .filter(([key]) => isAllowlistKey(key))
+    .map(([key, value]) => [key, splitList(value)] as const)
   return {
     isInternal: isInternalByAnnotation || (isApplied && seemsInternal),
     isInternalByAnnotation,
-    loadBalancerRanges: Object.entries(hasRanges ? { ...metadata?.annotations, ...annotations, ...parameters } : {})
-      .filter(([key]) => isAllowlistKey(key))
-      .flatMap(([, value]) => splitList(value)),
+    loadBalancerRanges: rangesByKey.flatMap(([, ranges]) => ranges),
+    rangesByKey,
     nginxAllowlist: splitList(allowed),
     nginxDenylist: splitList(gatewayParameters['denylist-source-range']),
     authParameterKeys: ['auth-url', 'auth-type'].filter((key) => key in gatewayParameters),

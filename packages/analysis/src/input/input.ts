@@ -1,7 +1,7 @@
 // Defines `Input`, which every analysis takes: the objects read from files or a cluster, their positions, and the
 // problems and assumptions recorded while reading them.
 
-import type { ClusterSnapshot, KubeObject, ObjectRef, Position, Problem } from '@kubewire/kube-model'
+import type { ClusterSnapshot, KubeObject, ObjectRef, Position, Problem, Service } from '@kubewire/kube-model'
 
 /**
  * The objects to analyse. `objects` are as they were read, whereas `snapshot` also contains defaults and inferred
@@ -135,6 +135,24 @@ export interface Skipped {
   readonly hosts?: readonly string[]
   /** The namespaces of objects that were rendered without this item, and so may differ from what is deployed. */
   readonly alters?: readonly string[]
+  readonly controller?: UnrenderedController
+}
+
+/** What the values of an unrendered release of an ingress chart say about its controller. */
+export interface UnrenderedController {
+  readonly chart: 'ingress-nginx' | 'ingress-ts'
+  /** The IngressClasses that it creates. */
+  readonly classNames: readonly string[]
+  readonly isDefaultClass: boolean
+  /** True if it serves Gateways at its own address. */
+  readonly sharesGateways: boolean
+  /** True for `hostNetwork` or host ports. */
+  readonly usesHostPorts: boolean
+  /** The flags that select Ingresses or enable passthrough, without their dashes. */
+  readonly flags: { readonly [name: string]: string }
+  /** The keys of its ConfigMap that say how nginx learns the client's address. */
+  readonly config: { readonly [key: string]: string }
+  readonly services: readonly Service[]
 }
 
 /** Reports whether a skipped item may contain networking objects, such as a route or a policy. */

@@ -24,6 +24,7 @@ export interface UnreadSubdirectory {
 }
 
 export interface ScenarioCluster extends KnownObjects {
+  readonly private?: readonly string[] | undefined
   /** The input with the plain manifests of the subdirectories. A result stands only if it is the same with each. */
   readonly withSubdirectories: readonly { readonly directory: string; readonly input: Input }[]
 }
@@ -31,12 +32,13 @@ export interface ScenarioCluster extends KnownObjects {
 interface ClusterKeys {
   readonly cluster?: readonly KubeObject[] | undefined
   readonly complete?: boolean | undefined
+  readonly private?: readonly string[] | undefined
   readonly podCidr?: string | undefined
 }
 
 export function buildScenarioCluster(
   manifests: Input,
-  { cluster: apply, complete = false, podCidr }: ClusterKeys,
+  { cluster: apply, complete = false, private: privateNames, podCidr }: ClusterKeys,
   subdirectories: readonly UnreadSubdirectory[] = [],
 ): ScenarioCluster {
   const read = new Map(manifests.objects.map((object) => [printObjectRef(object), object]))
@@ -64,7 +66,7 @@ export function buildScenarioCluster(
       input: withKeys({ ...added, problems }),
     }
   })
-  return { input: withKeys(manifests), isComplete: complete, withSubdirectories }
+  return { input: withKeys(manifests), isComplete: complete, private: privateNames, withSubdirectories }
 }
 
 /** Returns all directories as one group. If some define an object differently, each of those gets a group with the rest. */
@@ -120,12 +122,12 @@ export function configMapsOf(key: string, data: ConfigMap['data']): readonly Con
 
 /** Returns the cluster for a scenario's connections. `config` overrides keys of the controller's ConfigMap. */
 export function resolveConnectionScenario(
-  { input, isComplete, withSubdirectories }: ScenarioCluster,
+  { input, isComplete, private: privateNames, withSubdirectories }: ScenarioCluster,
   ingress: IngressOptions,
   config: ConfigMap['data'],
 ): CheckedCluster {
   const configure = (objects: Input): CheckedCluster => {
-    const options = { isComplete, ingress, syntax: 'scenario' } as const
+    const options = { isComplete, private: privateNames, ingress, syntax: 'scenario' } as const
     if (config === undefined) return { input: objects, options }
     const { options: flags, effective } = resolveCluster(objects, options).controller()
     const configMap = flags.configMap || scenarioConfigMap

@@ -3,7 +3,13 @@
 //
 // An environment is a named set of charts, kustomizations and manifests that are deployed together. `mapping` takes the
 // required keys and then the optional ones. A message such as 'a Kubernetes name' is printed after "expected".
-import { controllerFlagNames, lintRules, optionsOfControllerFlags } from '@kubewire/analysis/internal'
+import {
+  controllerFlagNames,
+  lintRules,
+  optionsOfControllerFlags,
+  privateEntryForms,
+  privateEntryPattern,
+} from '@kubewire/analysis/internal'
 import { parseCidr } from '@kubewire/kube-model'
 import * as v from 'valibot'
 import { mapping, mappingOf, scalar, sequenceOf } from '../schema.ts'
@@ -62,6 +68,9 @@ const controllerFlags = v.pipe(
   ),
 )
 
+/** The schema of the setting `private`. */
+export const privateEntries = sequenceOf(v.pipe(v.string(), v.regex(privateEntryPattern, privateEntryForms)))
+
 const environment = mapping(
   { sources: v.pipe(sequenceOf(source), v.minLength(1, 'at least one source')) },
   {
@@ -73,6 +82,8 @@ const environment = mapping(
     controller: mapping({}, { flags: controllerFlags, config: mappingOf(scalar) }),
     // Whether the sources are the whole cluster, so that an object that they lack does not exist.
     complete: v.boolean(),
+    // The classes, Gateways and Services whose address is private.
+    private: privateEntries,
   },
 )
 

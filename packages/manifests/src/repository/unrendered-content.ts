@@ -6,6 +6,7 @@ import { digestOf, hostnamesInText } from '@kubewire/analysis/internal'
 import type { Release } from '../gitops/release.ts'
 import { digestReleaseInputs, readAndParseFiles } from '../gitops/release-values.ts'
 import { listFilesAt, readLatin1, readTextsAt } from '../read-file.ts'
+import { readControllerValues } from './controller-values.ts'
 import { type Repository, resolveInRepository } from './repository.ts'
 
 /**
@@ -15,6 +16,7 @@ import { type Repository, resolveInRepository } from './repository.ts'
  * - `values` has a hash for each Helm value, spec field and so on, so that a diff can name the one that changed.
  * - `hosts` lists the host names that they mention.
  * - `policiesIn` is the namespace in which the release may create NetworkPolicies, or `*` for any.
+ * - `controller` is what the values of an ingress chart say about the way to its controller.
  *
  * @param path - the release's chart or directory, or `undefined` if it is not in the repository
  * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. If none does, it is not
@@ -25,7 +27,7 @@ export function summarizeUnrenderedRelease(
   release: Release,
   path: string | undefined,
   isDeployed: boolean,
-): Pick<Skipped, 'digest' | 'values' | 'hosts' | 'policiesIn'> {
+): Pick<Skipped, 'digest' | 'values' | 'hosts' | 'policiesIn' | 'controller'> {
   const { namespace = '*', helm } = release
   const files = listSourceInputPaths(repository, path).flatMap(listFilesAt)
   const sourceTexts = files.flatMap(readTextsAt)
@@ -38,6 +40,8 @@ export function summarizeUnrenderedRelease(
   const hosts = hostnamesInText(
     [...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'),
   )
+  const hasAllFiles = release.ignoresMissingFiles || valuesFiles.length === (helm?.valuesFiles.length ?? 0)
+  const controller = isDeployed && hasAllFiles ? readControllerValues(release, values) : undefined
   return {
     // Users store this digest in test snapshots, so the list must not change. `relevantSpec` is the spec without
     // the fields that cannot affect networking, and `remoteChart` is its chart if that is not in the repository.
@@ -59,6 +63,7 @@ export function summarizeUnrenderedRelease(
         path ?? '',
       ),
     ),
+    ...(controller && { controller }),
     ...(hosts.length > 0 ? { hosts } : {}),
     ...(isDeployed && hasPolicies ? { policiesIn: namespace } : {}),
   }

@@ -2,7 +2,7 @@
 // a YAML test for `kubewire test`: it has Kubernetes objects, and steps that change them or assert on traffic.
 
 import { parseCidr } from '@kubewire/kube-model'
-import { sequenceOf } from '@kubewire/manifests/internal'
+import { privateEntries, sequenceOf } from '@kubewire/manifests/internal'
 import { ingressFlags } from '@kubewire/nginx-gen'
 import * as v from 'valibot'
 import { boolean, dropBlankItems, lenientMapping, settingList, settingsByName, text } from './values.ts'
@@ -45,6 +45,7 @@ export const commonFileKeys = {
   cluster: dropBlankItems(sequenceOf(manifest)),
   // The settings that the remedy of an undecided answer can name.
   complete: boolean,
+  private: privateEntries,
   podCidr,
   flags: v.pipe(
     settingList,

@@ -6,10 +6,12 @@ import type { ClusterDocument } from '../cluster-document.ts'
 import { proxySettingsOf } from './engine-context.ts'
 import type { ExplainTraceRequest } from './trace-request.ts'
 
-export function explainOptionsOf({ flags, isComplete = false }: ClusterDocument): EntryPointOptions {
+export function explainOptionsOf(document: ClusterDocument): EntryPointOptions {
+  const { flags, isComplete = false } = document
   const { ingressOptions: ingress = {}, corefile } = flags
   return {
     isComplete,
+    private: document.private,
     ingress,
     proxy: proxySettingsOf(flags, ''),
     corefile,

@@ -3,6 +3,7 @@
 
 const rewordings: readonly (readonly [command: RegExp, page: string])[] = [
   [/pass --complete/g, 'set complete: true in kubewire.yaml'],
+  [/pass --private (\S+)/g, 'set private: [$1] in kubewire.yaml'],
   [/pass it with --from ADDRESS/g, 'enter its address as the client'],
   [/ask with --from (a Pod|such an address)/g, 'enter $1 as the client'],
   // The page has no field for credentials.

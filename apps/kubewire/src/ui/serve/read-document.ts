@@ -43,6 +43,7 @@ export async function readClusterDocument(
     source: isCluster ? clusterName : (values.environment?.name ?? paths.join(', ')),
     isCluster,
     ...(values.environment?.complete && { isComplete: true }),
+    ...(values.environment?.private && { private: values.environment.private }),
     // `objects` has the kinds that the DNS, proxy and ingress libraries read, and `others` the rest, such as workloads.
     objects: redacted.filter(isAnalysedKind),
     others: redacted.filter((object) => !isAnalysedKind(object)),

@@ -8,7 +8,8 @@ import type { GatewayPort } from '@kubewire/nginx-gen/gateway'
 import type { AddressRules } from '@kubewire/nginx-gen/internal'
 import type { Doubt } from '../../cluster/doubt.ts'
 import { invalidField } from '../../cluster/doubt-reason.ts'
-import { nodeAddressesOf, possibleNodeRanges } from '../../cluster/networks.ts'
+import { addressRulesOfInstallation } from '../../cluster/installations.ts'
+import { nodeAddressesOf, possibleNodeRanges, privateRanges } from '../../cluster/networks.ts'
 import { boundaryAddresses, parseRanges, rangesContain, sampleInternetAddress } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { type EngineHop, type Hop, unknownHop } from '../hop.ts'
@@ -33,7 +34,9 @@ export function doubtIfBypassable(
   request: WebRequest,
   check: AddressCheck,
 ): EngineHop {
-  const bypass = context.ignoresBypasses ? undefined : findBypass(context, request, check)
+  const bypass = context.ignoresBypasses
+    ? undefined
+    : findBypass(context, request, withRelease(context, request, check))
   if (bypass === undefined) return hop
   const { ranges = check.lists.flat(), needsLogin = false } = hop
   const what = `${hop.what}, but ${bypass.what}`
@@ -49,12 +52,29 @@ export function trustSettingOf({
   return parameters?.trustedProxies && { object: gateway, field: 'spec.infrastructure.parametersRef', fix }
 }
 
+/** Adds how an unrendered release learns the client's address. A ConfigMap in the input overrides its keys. */
+function withRelease({ snapshot }: ExplainContext, { release }: WebRequest, check: AddressCheck): AddressCheck {
+  if (release === undefined) return check
+  const { namespace, name } = controllerSettingRef(check.model, '').object
+  const rules = addressRulesOfInstallation(release.installation, snapshot.configMaps.get(name, namespace)?.data)
+  if (rules.header === undefined)
+    return { ...check, rules: { ...check.rules, usesProxyProtocol: rules.usesProxyProtocol } }
+  const field = 'values.controller.config'
+  return {
+    ...check,
+    rules: { ...rules, ranges: check.rules.ranges },
+    trustSetting: { object: release.object, field, fix: 'limit proxy-real-ip-cidr to the addresses of your proxies' },
+    // The model does not trust the proxy, so the request is simulated as coming from the reported address.
+    admits: (address) => check.admits(address),
+  }
+}
+
 function findBypass({ input }: ExplainContext, request: WebRequest, check: AddressCheck): Doubt | undefined {
   const { rules, admits } = check
   const { header, trustedProxies } = rules
   const client = request.clientIp?.text ?? sampleInternetAddress
   const snat = rules.usesProxyProtocol ? undefined : request.snatCause
-  const nodeRanges = snat ? possibleNodeRanges(input) : []
+  const nodeRanges = snat ? (snat.balancer ? privateRanges : possibleNodeRanges(input)) : []
   const lists = [...check.lists, ...rules.ranges.map((range) => [range]), trustedProxies]
   const candidates = once(() => candidateAddresses([...lists, nodeRanges]))
   // A question that sets the header is about that one request.
@@ -79,11 +99,15 @@ function findBypass({ input }: ExplainContext, request: WebRequest, check: Addre
     }
   }
   if (snat === undefined) return undefined
-  const hasNodes = nodeAddressesOf(input.snapshot).length > 0
-  const fix = hasNodes ? snat.fix : `${snat.fix}, or add the Nodes to the input if none has such an address`
-  const cause = { ...snat, fix, reason: invalidField(snat.field) }
+  const { object, field, balancer } = snat
+  if (balancer?.appendsClient && header !== undefined) return undefined
+  const needsNodes = balancer === undefined && nodeAddressesOf(input.snapshot).length === 0
+  const fix = needsNodes ? `${snat.fix}, or add the Nodes to the input if none has such an address` : snat.fix
+  const cause = { object, field, fix, reason: invalidField(field) }
   const seen = (node: string): string =>
-    `behind the traffic policy Cluster of ${printRef(snat.object)}, nginx may see a node's address, such as ${node}`
+    balancer
+      ? `behind the AWS load balancer of ${printRef(object)}, nginx may see its address, such as ${node}`
+      : `behind the traffic policy Cluster of ${printRef(object)}, nginx may see a node's address, such as ${node}`
   // A Service has IPv4 unless it asks otherwise.
   const families = [4, request.clientIp?.family]
   const nodes = candidates().filter((one) => rangesContain(nodeRanges, one) && families.includes(parseIp(one)?.family))

@@ -39,7 +39,9 @@ export function checkAccess(
   addSnatWarning(context, model, access, gateway)
   const hops = accessControlHops(access, branch.decision, request, fieldOf).map((hop) => {
     const dependsOnAddress = hop.verdict === 'fails' && (hop.ranges !== undefined || access.satisfiesAny)
-    return dependsOnAddress ? doubtIfBypassable(context, hop, request, addressCheckOf(simulated, access, hop)) : hop
+    if (!dependsOnAddress) return hop
+    const denial = hop.ranges ? hop : { ...hop, exemptRanges: access.protections.allowed }
+    return doubtIfBypassable(context, denial, request, addressCheckOf(simulated, access, hop))
   })
   const url = fieldOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }

@@ -11,6 +11,7 @@ import type { GatewayPort } from '@kubewire/nginx-gen/gateway'
 import { addressRulesOf } from '@kubewire/nginx-gen/internal'
 import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { allowsWholeIpFamily, inferGatewayAccess } from '../../input/access.ts'
+import { serviceAnnotationsOf } from '../../input/private-balancers.ts'
 import { configMapsAt, extensionRefsOf, parametersRefsOf } from '../../input/settings-references.ts'
 import { accessControlFields, type FieldLocator } from '../access/access-hops.ts'
 import { doubtIfBypassable, trustSettingOf } from '../access/bypass.ts'
@@ -53,13 +54,21 @@ export function checkSourceRanges(
     const ranges = (settings[key] ?? '').split(/[\s,]+/).filter(Boolean)
     return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}`, ranges }
   }
-  const balancerRanges = access && !hasService ? access.loadBalancerRanges : []
+  // `diff` takes every sign for a list.
+  const signs = (hasService ? [] : (access?.rangesByKey ?? [])).filter(
+    ([key]) => context.ignoresBypasses || !key.startsWith('nginx.ingress.kubernetes.io/'),
+  )
+  const isRead = ([key]: (typeof signs)[number]): boolean =>
+    key === 'service.beta.kubernetes.io/load-balancer-source-ranges'
+      ? key in serviceAnnotationsOf(snapshot, gatewayObject ?? {})
+      : context.cluster.gateways().has(printRef(gateway.ref)) && !key.includes('/')
+  const certain = context.ignoresBypasses ? signs : signs.filter(isRead)
   const balancerList = {
     object: gateway.ref,
     field: 'spec.infrastructure',
-    ranges: balancerRanges,
+    ranges: (certain.length > 0 ? certain : signs).flatMap(([, ranges]) => ranges),
     isDenylist: false,
-    isDenialCertain: true,
+    isDenialCertain: certain.length > 0,
   }
   const lists: readonly RangeList[] = [
     {

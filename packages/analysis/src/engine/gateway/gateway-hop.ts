@@ -13,23 +13,25 @@ import {
   parentKey,
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
-import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { memoizeByIdentity, once } from '@kubewire/kube-model/internal'
 import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
+import { findUnappliedServiceCondition } from '@kubewire/nginx-gen/internal'
 import { installedControllers } from '../../cluster/controllers.ts'
 import { controllersOf, resolvedGatewaysOf } from '../../cluster/gateway-controllers.ts'
-import { hasInternalLoadBalancer, inferGatewayAccess, replacesClientAddress } from '../../input/access.ts'
+import { releasesSharingGateways } from '../../cluster/installations.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import { createLookup } from '../../input/lookup.ts'
 import { isExposedService } from '../../input/service-entry-points.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
+import { gatewayEntries, gatewayScope, type PrivateScope, serviceScope, sharedScope } from '../access/balancer-scope.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { continueUnlessFailed } from '../hop.ts'
 import type { EntryPoint } from '../plan.ts'
-import { externalDnsHostnames, mayBePublic, requestedAddresses } from '../service/service-addresses.ts'
+import { externalDnsHostnames, requestedAddresses } from '../service/service-addresses.ts'
 import { findControllerServices, gatewayNameLabels, gatewayOfService } from '../web/controller-pods.ts'
 import { rankGatewayForHost } from '../web/host-rank.ts'
-import { isHttp, type WebRequest } from '../web/web-request.ts'
+import { arrivingThrough, isHttp, type WebRequest } from '../web/web-request.ts'
 import { checkSourceRanges } from './gateway-access.ts'
 import { inferGatewayAddress } from './gateway-address.ts'
 import { noListenerHop, type ParentGateway } from './gateway-checks.ts'
@@ -109,15 +111,30 @@ function buildEntryPoint(
   const sharedServices =
     address?.kind === 'shared' ? findControllerServices(context, pods).filter(isExposedService) : []
   const frontServices = [...services, ...sharedServices]
-  const isPublic = generatedService && !hasInternalLoadBalancer(generatedService) && mayBePublic(generatedService)
+  const names = gatewayEntries(gateway.ref, gatewayObject)
+  const releases = once(() =>
+    address?.kind === 'shared' && pods.length === 0 ? releasesSharingGateways(context.input) : [],
+  )
+  const scope = (): PrivateScope | undefined => {
+    const exposed = frontServices.filter(isExposedService)
+    if (exposed.length > 0) return sharedScope(context, exposed, names)
+    if (releases().some((one) => one.services.some(isExposedService))) return undefined
+    if (address?.kind === 'own' && findUnappliedServiceCondition(gateway.object) === undefined) {
+      const what = `${printRef(gateway.ref)} has only a cluster IP`
+      if (!isExposedService(address.service))
+        return { object: gateway.ref, field: 'spec.infrastructure.parametersRef', what, needsAddress: true }
+      if (address.isCertain) return serviceScope(context, address.service, names, gateway.ref)
+    }
+    const hasOwnService = !isTraefik && address?.kind !== 'shared'
+    return gatewayScope(context, gateway.ref, { hasOwnService, hasController: pods.length + releases().length > 0 })
+  }
   // The Service that the controller would create decides, and not that of the controller.
-  const arriving = (sent: WebRequest): WebRequest =>
-    address?.kind === 'own'
-      ? {
-          ...sent,
-          snatCause: replacesClientAddress(address.service) ? { object: gateway.ref, ...policyParameter } : undefined,
-        }
-      : sent
+  const arriving = (sent: WebRequest): WebRequest => {
+    if (address?.kind !== 'own') return sent
+    const { snatCause } = arrivingThrough(address.service, { ...sent, snatCause: undefined })
+    const setting = snatCause?.balancer ? { field: 'spec.infrastructure.annotations' } : policyParameter
+    return { ...sent, snatCause: snatCause && { ...snatCause, ...setting, object: gateway.ref } }
+  }
   // Without an address of its own, a Gateway of ingress-ts serves HTTP at the controller's address, as Ingresses do.
   const controller = context.cluster.gateways().get(printRef(gateway.ref))?.controller
   const nginxController = !hasOwnAddress && trafficKind === 'requests' ? controller : undefined
@@ -130,13 +147,10 @@ function buildEntryPoint(
     pods,
     addresses: addressesOf(gatewayObject, parent.routes),
     gateway: { ref: gateway.ref, services, hasGeneratedService: generatedService !== undefined },
-    ...(!isPublic &&
-      !frontServices.some(mayBePublic) && {
-        loadBalancerScope: {
-          ...inferGatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }),
-          object: gateway.ref,
-        },
-      }),
+    ingresses: [],
+    names,
+    releases,
+    scope,
     trafficKind,
     // `sent` differs from `request` after a redirect.
     route: (from, sent) => {

@@ -112,7 +112,7 @@ function simulateRoute(
       rejectedIngressHop(context, controller, ingresses) ??
       hostOwnershipHop(controller, simulatedRequest) ??
       noServedPathHop(controller, ingresses, closestIngress, request)
-    return { plan: [{ ...hop, steps }] }
+    return { plan: [{ ...hop, steps }], decision }
   }
   // The controller's checks before it forwards the request, such as source ranges and authentication.
   const access = [...checkNginxAccess(context, model, ingress, branch, request), ...(snippet ? [snippet.hop] : [])]
@@ -120,10 +120,11 @@ function simulateRoute(
   if (verdictOf(access) === 'fails' || hasNoRule || ruleBackends.length === 0) {
     const doubt = { reason: unsimulated('location without a backend'), fix: 'try the request' }
     const firstHop = access[0] ?? unknownHop('route', { what: 'the location has no backend', object, ...doubt })
-    return { plan: [{ ...firstHop, steps }, ...access.slice(1)] }
+    return { plan: [{ ...firstHop, steps }, ...access.slice(1)], decision }
   }
   return {
     ...forwardToBackends(context, { model, branch, ingress, steps, access }, ingresses, from, request),
+    decision,
     lacksEndpoints: decision.kind === 'no-endpoints',
     substituteDoubt: substituteDoubts(context.cluster, decision)[0],
   }

@@ -5,18 +5,21 @@
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
-import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { memoizeByIdentity, once } from '@kubewire/kube-model/internal'
 import { listHostClaims, matchesHost } from '@kubewire/nginx-gen/internal'
 import { type InferredController, otherNginxClasses } from '../../cluster/controllers.ts'
-import { inferIngressScope } from '../../input/access.ts'
+import { type Installation, releasesServing } from '../../cluster/installations.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { createLookup } from '../../input/lookup.ts'
+import { ingressSettings } from '../../input/private-balancers.ts'
+import { classEntry } from '../../input/private-entries.ts'
+import { isExposedService } from '../../input/service-entry-points.ts'
 import { vendorAnnotations } from '../../input/vendor-annotations.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isVersionInRange } from '../../versions/running-version.ts'
+import { ingressScope, mostOpenScope, type PrivateScope, sharedScope } from '../access/balancer-scope.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import type { EntryPoint, RouteResult } from '../plan.ts'
-import { mayBePublic } from '../service/service-addresses.ts'
 import { findControllerPods, findControllerServices } from '../web/controller-pods.ts'
 import { anyHostRank, exactHostRank, wildcardRank } from '../web/host-rank.ts'
 import type { WebRequest } from '../web/web-request.ts'
@@ -48,10 +51,7 @@ export function buildIngressEntryPoints(
     const hostMatchRank = Math.min(...ingresses.flatMap((ingress) => ranks.get(ingress) ?? []))
     const closest = ingresses.filter((ingress) => ranks.get(ingress) === hostMatchRank)
     const closestIngress = closest[0] ?? {}
-    // The class counts as internal only if all its best-matching Ingresses are.
-    const mostPublic = closest.find((one) => !inferIngressScope(one).isInternal) ?? closestIngress
-    // The Pods of another product may belong to any of its classes, so their Services show nothing.
-    const hasOwnScope = isNginx && findControllerServices(context, pods).some(mayBePublic)
+    const releases = once(() => (pods.length === 0 ? releasesServing(context.input, ingresses) : []))
     const ingressClass = { className, ingresses, closestIngress, controller, mainController, pods }
     return {
       name: className === '' ? 'the Ingress controller' : `the controller of class ${className}`,
@@ -60,9 +60,10 @@ export function buildIngressEntryPoints(
       mayBeCloudService: !isNginx,
       hostMatchRank,
       pods,
-      ...(!hasOwnScope && {
-        loadBalancerScope: { ...inferIngressScope(mostPublic), object: refOf(mostPublic, 'Ingress') },
-      }),
+      ingresses,
+      names: [classEntry(className)],
+      releases,
+      scope: () => classScope(context, ingressClass, closest, releases()),
       trafficKind: 'requests',
       addresses: ingresses.flatMap(({ status }) =>
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
@@ -82,6 +83,26 @@ interface ClassForHost {
   readonly controller: InferredController | undefined
   readonly mainController: InferredController
   readonly pods: readonly KnownPod[]
+}
+
+/** @param closest - the Ingresses that match the host best. The class is private only if all of them are. */
+function classScope(
+  context: ExplainContext,
+  { className, controller, pods }: ClassForHost,
+  closest: readonly Ingress[],
+  releases: readonly Installation[],
+): PrivateScope | undefined {
+  if (releases.some(({ services }) => services.some(isExposedService))) return undefined
+  const names = [classEntry(className)]
+  const services = findControllerServices(context, pods).filter(isExposedService)
+  // The Pods of another product may belong to any of its classes, so a public Service does not refute a sign.
+  const isDeclared = context.options.private?.includes(classEntry(className))
+  if (services.length > 0 && (controller !== undefined || isDeclared)) return sharedScope(context, services, names)
+  // A cloud's controller gives each Ingress, or each group, a load balancer of its own.
+  const { input, sampledOwner } = context
+  const sampled = closest.find((one) => sampledOwner && printRef(refOf(one)) === printRef(sampledOwner))
+  const deciding = sampled && ingressSettings(input, sampled) ? [sampled] : closest
+  return mostOpenScope(deciding.map((one) => ingressScope(context, one, pods.length + releases.length > 0)))
 }
 
 /** Checks that the class has a controller, and routes the request by simulating nginx or by the specification. */

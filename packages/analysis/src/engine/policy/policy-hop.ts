@@ -2,8 +2,11 @@
 // denied, the policy that comes closest to allowing it is reported as the cause.
 
 import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
+import { placeholderFix } from '../../cluster/doubt.ts'
+import { invalidField } from '../../cluster/doubt-reason.ts'
+import { placeholderPattern } from '../../input/repository-files.ts'
 import type { Direction, Flow, PolicyMatch } from '../../policy/network-policy.ts'
-import type { PolicyDecision } from '../../policy/policy-index.ts'
+import type { PolicyDecision, RuleResult } from '../../policy/policy-index.ts'
 import { otherApiPolicyRef } from '../../policy/undecided-policies.ts'
 import { printPeer } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
@@ -43,6 +46,12 @@ function checkDirection(
     const object = undecidedPolicy && otherApiPolicyRef(undecidedPolicy)
     return [unknownHop(direction, { ...verdict, what, object, steps })]
   }
+  const unresolved = context.ignoresBypasses ? undefined : findUnresolvedRule(decision)
+  if (unresolved !== undefined) {
+    const what = `${traffic} depends on the placeholder in an ipBlock of ${printRef(refOf(unresolved.policy))}`
+    const cause = { object: refOf(unresolved.policy), field: unresolved.rule.path, reason: invalidField('ipBlock') }
+    return [unknownHop(direction, { ...cause, what, fix: placeholderFix, steps })]
+  }
   if (!verdict) {
     const denial = { context, flow, direction, decision, pod: selectedEnd.pod, peerEnd, traffic, call }
     const what = `NetworkPolicy denies ${traffic} for ${printRef(selectedEnd.pod.ref)}`
@@ -56,6 +65,17 @@ function checkDirection(
     return [passingHop(direction, `${traffic} is allowed, since that is the Pod's own node`)]
   const ref = refOf(allowingRule.policy)
   return [passingHop(direction, `${printRef(ref)} ${allowingRule.rule.path} allows ${traffic}`, [ref], steps)]
+}
+
+/** Finds a rule that decides by a placeholder, which matches no address. In `cidr` it may allow, and in `except` deny. */
+function findUnresolvedRule({ verdict, ruleResults }: PolicyDecision): RuleResult | undefined {
+  const isPlaceholder = (text = ''): boolean => placeholderPattern.test(text)
+  const forPort = ruleResults.filter(({ portsMatch }) => portsMatch !== false)
+  if (!verdict) return forPort.find(({ rule }) => rule.peers.some(({ ipBlock }) => isPlaceholder(ipBlock?.cidr)))
+  const allowing = forPort.filter(({ peersMatch, portsMatch }) => peersMatch === true && portsMatch === true)
+  const mayExcept = ({ rule: { peers } }: RuleResult): boolean =>
+    peers.length > 0 && peers.every(({ ipBlock }) => ipBlock?.except?.some(isPlaceholder))
+  return allowing.every(mayExcept) ? allowing[0] : undefined
 }
 
 function explainRules({ isolatingPolicies, ruleResults }: PolicyDecision): readonly Explanation[] {

@@ -4,10 +4,9 @@
 import { keyOf, refOf, type Service } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
-import { hasInternalLoadBalancer } from '../../input/access.ts'
 import { listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isExternalClient, isInternetClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
+import { isExternalClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { bestByVerdict, verdictOf } from '../hop.ts'
 import {
@@ -85,7 +84,7 @@ export function runNamedServiceStep(
   const nodePorts = listSideEntries(context, [service], connection)
     .filter(({ address }) => address.via === 'nodePort')
     .map((entry) => ({ ...entry, plan: planCall(entry.address) }))
-  return unlessSideEntryAdmits(plan, nodePorts, hasInternalLoadBalancer(service) && isInternetClient(context, from))
+  return unlessSideEntryAdmits(plan, nodePorts)
 }
 
 /** For a headless Service whose `port` and `targetPort` differ, connects to the given one on each endpoint. */

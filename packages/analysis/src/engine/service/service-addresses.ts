@@ -1,8 +1,6 @@
 // Looks up the addresses, host names and ports at which a Service is reachable, for the steps of `explain`.
 
 import { type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
-import { isExposedService } from '../../input/service-entry-points.ts'
-import { isPrivateAddress } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
 
 /**
@@ -49,13 +47,4 @@ export function requestedAddresses(annotations: { readonly [key: string]: string
   return Object.entries(annotations)
     .filter(([key]) => /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i.test(key))
     .flatMap(([, value]) => String(value).split(/[\s,]+/))
-}
-
-/**
- * Reports whether a Service is exposed, and not only at private addresses. Such a Service decides who can connect,
- * whatever the name or annotations of an Ingress class or Gateway suggest.
- */
-export function mayBePublic(service: Service): boolean {
-  const addresses = [...externalAddresses(service), ...requestedAddresses(service.metadata?.annotations)]
-  return isExposedService(service) && (addresses.length === 0 || !addresses.every(isPrivateAddress))
 }

@@ -6,12 +6,13 @@
 
 import { type EndpointSlice, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { invalidField, unsimulated } from '../../cluster/doubt-reason.ts'
-import { hasInternalLoadBalancer, isInternalName } from '../../input/access.ts'
+import { awsForwardingOf } from '../../input/aws-forwarding.ts'
 import { findProbeBlockingReadiness } from '../../input/never-ready.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { meshRouteFor } from '../../input/vendor-objects.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isExternalClient, isInternetClient } from '../clients/peers.ts'
+import { checkScope, serviceScope } from '../access/balancer-scope.ts'
+import { isExternalClient } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
 import { forkAlternatives, planEndpointArrival, type ServiceCall, type StepPlan, splitTraffic } from '../plan.ts'
@@ -134,6 +135,20 @@ function forwardToEndpoints(
       ...toEachEndpoint(endpoints),
     ]
   const { hop, reachedEndpoints, isSnat } = simulateServiceRules(context, call, port, slices, endpoints)
+  const isFromBalancer = via === 'loadBalancer' && !context.ignoresBypasses && isExternalClient(context, from)
+  const hidesClient = isFromBalancer ? awsForwardingOf(service, call.protocol)?.hidesClient : undefined
+  if (hidesClient && !isSnat) {
+    const balancer = { kind: 'address', ip: reachedEndpoints[0]?.ip, isAddressAssumed: true } as const
+    return [
+      ...earlierHops,
+      hop,
+      forkAlternatives([toEachEndpoint(reachedEndpoints), toEachEndpoint(reachedEndpoints, balancer)], {
+        what: "policies may see the load balancer's private address instead of the client's",
+        reason: invalidField(hidesClient.field),
+        fix: "use loadBalancerSourceRanges, or an NLB that preserves the client's address",
+      }),
+    ]
+  }
   if (!isSnat) return [...earlierHops, hop, ...toEachEndpoint(reachedEndpoints)]
   // After SNAT, some network plugins apply policies to the client's address and others to the forwarding node's. Follow
   // both cases.
@@ -149,24 +164,18 @@ function forwardToEndpoints(
   ]
 }
 
-/** Returns a hop if the load balancer is still pending, or is internal while the client is on the internet. */
+/** Returns a hop if the load balancer is still pending, or the Service is private while the client is on the internet. */
 function checkLoadBalancer(
   context: ExplainContext,
   { service, via, from, endpointRole, ip }: ServiceCall,
 ): readonly Hop[] {
-  if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
+  const type = via === 'nodePort' ? 'NodePort' : 'LoadBalancer'
+  if ((via !== 'loadBalancer' && via !== 'nodePort') || service.spec?.type !== type) return []
   const object = refOf(service, 'Service')
-  const isOnInternet = !context.isOnPrivateNetwork && isInternetClient(context, from)
+  const servedNames = endpointRole?.kind === 'entryPoint' ? endpointRole.entryPoint.names : []
   // `ip` is the destination address. It is undefined unless the client connects to a specific one.
-  if (ip === undefined && isOnInternet && hasInternalLoadBalancer(service))
-    return [
-      failingHop('service', {
-        what: `${printRef(object)} has an internal load balancer, and the client is on the internet`,
-        object,
-        field: isInternalName(service.spec.loadBalancerClass) ? 'spec.loadBalancerClass' : 'metadata.annotations',
-        fix: 'connect from the private network, and ask with --from such an address',
-      }),
-    ]
+  const scopeHops = ip === undefined ? checkScope(context, from, serviceScope(context, service, servedNames)) : []
+  if (scopeHops.length > 0 || via === 'nodePort') return scopeHops
   // Ignore `spec.loadBalancerIP`, which requests an address but does not show that one was assigned.
   const { loadBalancerIP: _, ...spec } = service.spec
   if (!context.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []

@@ -58,6 +58,14 @@ export function findControllerPods(
 
 /** Returns the Services that select any of a controller's Pods, except those named like webhook or metrics Services. */
 export function findControllerServices(
+  context: Pick<ExplainContext, 'snapshot'>,
+  pods: readonly KnownPod[],
+): readonly Service[] {
+  return findSelectingServices(context, pods).filter((service) => !/admission|webhook|metrics/.test(keyOf(service)))
+}
+
+/** Returns the Services that select any of the Pods. */
+export function findSelectingServices(
   { snapshot }: Pick<ExplainContext, 'snapshot'>,
   pods: readonly KnownPod[],
 ): readonly Service[] {
@@ -66,7 +74,7 @@ export function findControllerServices(
     const selector = Object.entries(service.spec?.selector ?? {})
     const selects = ({ namespace, labels }: KnownPod): boolean =>
       namespace === refOf(service).namespace && selector.every(([key, value]) => labels[key] === value)
-    return pods.some(selects) && !/admission|webhook|metrics/.test(keyOf(service))
+    return pods.some(selects)
   })
 }
 

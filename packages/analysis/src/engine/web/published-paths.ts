@@ -3,6 +3,7 @@
 // every request.
 
 import { deepEqual, type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { defaultBackendName } from '@kubewire/nginx-gen'
 import type { Doubt } from '../../cluster/doubt.ts'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
 import { routeManifest } from '../../input/gateway-input.ts'
@@ -46,7 +47,7 @@ export function findPublishedPaths(
   context: ExplainContext,
   service: Service,
   port: string,
-  simulateRequest: (question: Question) => FollowedPath,
+  simulateRequest: (context: ExplainContext, question: Question) => FollowedPath,
 ): readonly NetworkPath[] {
   if (chosenEntryPoint(context.options) !== undefined) return []
   const name = printRef(refOf(service, 'Service'))
@@ -70,10 +71,10 @@ export function findPublishedPaths(
 function conclusivePath(
   context: ExplainContext,
   publication: Publication,
-  simulateRequest: (question: Question) => FollowedPath,
+  simulateRequest: (context: ExplainContext, question: Question) => FollowedPath,
 ): NetworkPath {
   const { owner, service, sampleRequest } = publication
-  const { hops, reachedBackends } = simulateRequest(sampleRequest)
+  const { hops, reachedBackends } = simulateRequest({ ...context, sampledOwner: owner }, sampleRequest)
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
   const path = {
     name: sampleRequest.to,
@@ -144,7 +145,9 @@ function pathsOutsideRules(
   const annotatedIngresses = [...input.snapshot.ingresses].filter((one) => hasAnnotationFor(one, ref))
   const isStream = models.some(({ stream }) => stream.some(isService))
   // A backend of the controller that no rule refers to must be used by one of its settings.
-  const isBackend = !hasRules && models.some(({ backends }) => backends.some(isService))
+  const isBackend = models.some(({ backends }) =>
+    backends.some((one) => isService(one) && (!hasRules || one.name === defaultBackendName)),
+  )
   return [
     ...annotatedIngresses.map((one) =>
       unknownPath(`an annotation of ${printRef(refOf(one))} sends requests to ${keyOf(service)}`, refOf(one)),

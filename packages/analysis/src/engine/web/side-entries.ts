@@ -18,42 +18,39 @@ interface SideEntry {
   readonly address: Pick<ServiceCall, 'via' | 'ip'>
 }
 
+/** Nodes often have a global IPv6 address that a firewall closes, so only the client's own family counts. */
+export function hasPublicNode({ snapshot }: ExplainContext, clientIp: WebRequest['clientIp']): boolean {
+  return nodeAddressesOf(snapshot).some((ip) => !isPrivateIp(ip) && ip.family === (clientIp?.family ?? 4))
+}
+
 /** The node port of a LoadBalancer Service counts only if a Node has a public address. */
 export function listSideEntries(
-  { snapshot, ignoresBypasses }: ExplainContext,
+  context: ExplainContext,
   services: readonly Service[],
   { port, protocol, clientIp }: Pick<WebRequest, 'port' | 'protocol' | 'clientIp'>,
 ): readonly SideEntry[] {
-  if (ignoresBypasses) return []
-  // Nodes often have a global IPv6 address that a firewall closes, so only the client's own family counts.
-  const hasPublicNode = nodeAddressesOf(snapshot).some(
-    (ip) => !isPrivateIp(ip) && ip.family === (clientIp?.family ?? 4),
-  )
+  if (context.ignoresBypasses) return []
+  const isNodePublic = hasPublicNode(context, clientIp)
   const isPrivateClient = clientIp !== undefined && isPrivateIp(clientIp)
   return services.flatMap((service) =>
     listServiceEntryPoints(service, findPortByNumber(service, port, protocol))
       .filter((entry) => {
         if (entry.kind === 'externalIP') return isPrivateClient || !isPrivateAddress(entry.address)
-        return entry.kind === 'nodePort' && (hasPublicNode || !entry.isBehindLoadBalancer)
+        return entry.kind === 'nodePort' && (isNodePublic || !entry.isBehindLoadBalancer)
       })
       .map((entry) => ({ service, address: addressOfEntryPoint(entry) })),
   )
 }
 
-/**
- * Follows `plan`, which leads through the load balancers, and then the side entries if it denies the client.
- *
- * @param isInternal - whether all load balancers are internal, and the client is on the internet
- */
+/** Follows `plan`, which leads through the load balancers, and then the side entries if it denies the client. */
 export function unlessSideEntryAdmits(
   plan: StepPlan,
   entries: readonly (SideEntry & { readonly plan: StepPlan })[],
-  isInternal: boolean,
 ): StepPlan {
   if (entries.length === 0) return plan
   const reconsider = (hops: readonly Hop[]): StepPlan => {
-    const denial = decidingHop(hops)
-    if (denial?.verdict !== 'fails' || !(isInternal || denial.ranges || denial.needsLogin)) return hops
+    const denial: EngineHop | undefined = decidingHop(hops)
+    if (denial?.verdict !== 'fails' || !(denial.isPrivate || denial.ranges || denial.needsLogin)) return hops
     const join = (paths: readonly (readonly Hop[])[]): StepPlan => {
       const index = paths.findIndex((path) => verdictOf(path) !== 'fails')
       const entry = entries[index]

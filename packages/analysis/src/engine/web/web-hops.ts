@@ -2,16 +2,20 @@
 //
 // An *entry point* is an Ingress class or Gateway that could take the request.
 
-import { printRef, type Service } from '@kubewire/kube-model'
+import type { Service } from '@kubewire/kube-model'
 import { unsimulated } from '../../cluster/doubt-reason.ts'
+import type { Installation } from '../../cluster/installations.ts'
 import { webPortDoubt } from '../../cluster/port-doubts.ts'
-import { hasInternalLoadBalancer, replacesClientAddress } from '../../input/access.ts'
+import { replacesClientAddress } from '../../input/access.ts'
 import { isExposedService } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { isInternetClient, peerOf } from '../clients/peers.ts'
+import { checkScope, mostOpenScope, serviceScope } from '../access/balancer-scope.ts'
+import { confirmDenial } from '../access/confirm-denial.ts'
+import { parseRanges, rangesContain } from '../clients/client.ts'
+import { peerOf } from '../clients/peers.ts'
 import { combineChoices } from '../combine-paths.ts'
 import type { ExplainContext } from '../explain-context.ts'
-import { failingHop, type Hop, unknownHop } from '../hop.ts'
+import { continueUnlessFailed, failingHop, type Hop, unknownHop, verdictOf } from '../hop.ts'
 import {
   continueAfter,
   type EntryPoint,
@@ -34,28 +38,54 @@ import { arrivingThrough, findFrontingServices, type WebRequest } from './web-re
  * Follows a client that connects to a host name, not to a specific Service or Pod, as far as the controller. The path
  * leads through the most open of the controller's load balancers, if it has any.
  */
-export function runEntryPointStep(
+export function runEntryPointStep(context: ExplainContext, step: StepInputs['entryPoint']): StepPlan {
+  const { from, entryPoint } = step
+  const scopeHops = checkScope(context, from, entryPoint.scope())
+  const releases = context.ignoresBypasses ? [] : entryPoint.releases()
+  const plan = continueUnlessFailed(scopeHops, () =>
+    releases.length === 0
+      ? planToController(context, step)
+      : [{ branches: releases.flatMap((one) => plansThroughRelease(context, step, one)), join: combineChoices }],
+  )
+  return confirmDenial(context, step, 'service', plan)
+}
+
+/** Returns a plan for each exposed Service in the values of an unrendered release. */
+function plansThroughRelease(
   context: ExplainContext,
-  { from, entryPoint, request }: StepInputs['entryPoint'],
-): StepPlan {
-  const { pods, name, loadBalancerScope } = entryPoint
-  const isOnInternet = !context.isOnPrivateNetwork && isInternetClient(context, from)
-  if (loadBalancerScope?.isInternal && isOnInternet) {
-    const what = `${printRef(loadBalancerScope.object)} ${loadBalancerScope.isInternalByAnnotation ? 'has' : 'seems by its name or class to have'} an internal load balancer`
-    const fix = 'connect from the private network, and ask with --from such an address'
-    // Without an annotation, only a name or class suggests that the load balancer is internal. That guess fails only a
-    // client with a known address, because users' tests omit the address to mean any client outside the cluster,
-    // including one on the private network.
-    if (loadBalancerScope.isInternalByAnnotation || from.ip !== undefined)
-      return [
-        failingHop('service', {
-          what: `${what}, and the client is on the internet`,
-          object: loadBalancerScope.object,
-          fix,
-        }),
-      ]
-    context.notes.add(`${what}; the client is taken to be on its network`)
-  }
+  step: StepInputs['entryPoint'],
+  installation: Installation,
+): readonly StepPlan[] {
+  const { from, entryPoint, request } = step
+  const [, kind = 'release', namespace = '', name = installation.name] =
+    /^(\w+) (.*)\/(.*)$/.exec(installation.name) ?? []
+  const object = { kind, namespace, name }
+  const sent = entryPoint.trafficKind === 'requests' ? { ...request, release: { object, installation } } : request
+  const services = installation.services.filter(isExposedService)
+  if (services.length === 0) return [planToController(context, { ...step, request: sent })]
+  return services.map((service) => {
+    const scope = serviceScope(context, service, entryPoint.names, object)
+    const field = 'values.controller.service'
+    const isDeclared = scope?.isDeclared === true
+    const scopeHops = checkScope(context, from, scope && { ...scope, field, needsAddress: !isDeclared })
+    const { snatCause } = arrivingThrough(service, sent)
+    const fix = snatCause?.balancer
+      ? snatCause.fix
+      : 'set controller.service.externalTrafficPolicy: Local in its values'
+    // A client outside the load balancer's own ranges does not get far enough to use a bypass.
+    const { loadBalancerSourceRanges: ranges = [] } = service.spec ?? {}
+    const isOutside =
+      ranges.length > 0 &&
+      parseRanges(ranges).length === ranges.length &&
+      request.clientIp !== undefined &&
+      !rangesContain(ranges, request.clientIp.text)
+    const arriving = isOutside ? request : { ...sent, snatCause: snatCause && { ...snatCause, object, field, fix } }
+    return continueUnlessFailed(scopeHops, () => planToController(context, { ...step, request: arriving }))
+  })
+}
+
+function planToController(context: ExplainContext, { from, entryPoint, request }: StepInputs['entryPoint']): StepPlan {
+  const { pods, name, names } = entryPoint
   const flow = { from, port: request.port, protocol: request.protocol }
   const services = entryPointServices(context, entryPoint, request)
   const readyPods = pods.filter(({ isReady }) => isReady)
@@ -69,18 +99,18 @@ export function runEntryPointStep(
     services.length > 0 || entryPoint.gateway?.hasGeneratedService
       ? []
       : findControllerServices(context, pods).filter(isExposedService)
-  if (isOnInternet && exposedServices[0] && exposedServices.every(hasInternalLoadBalancer))
+  const scope = mostOpenScope(exposedServices.map((one) => serviceScope(context, one, names)))
+  if (exposedServices[0] && verdictOf(checkScope(context, from, scope)) === 'fails')
     return through(exposedServices[0], { via: 'loadBalancer' })
   const loadBalancers = services.filter(({ spec }) => spec?.type === 'LoadBalancer')
   if (loadBalancers.length > 0) {
     const branches = loadBalancers.map((service) => through(service, { via: 'loadBalancer' }))
     const plan = [{ branches, join: combineChoices }]
-    const isInternal = isOnInternet && loadBalancers.every(hasInternalLoadBalancer)
     const sideEntries = listSideEntries(context, services, request).map((entry) => ({
       ...entry,
       plan: through(entry.service, entry.address),
     }))
-    return unlessSideEntryAdmits(plan, sideEntries, isInternal)
+    return unlessSideEntryAdmits(plan, sideEntries)
   }
   const exposed = services.find((service) => isExposedService(service) && replacesClientAddress(service))
   const arriving = exposed ? arrivingThrough(exposed, request) : request
@@ -133,8 +163,9 @@ const maxRedirects = 20
 export function runRouteStep(context: ExplainContext, step: StepInputs['route']): StepPlan {
   const { entryPoint, controller, request, visitedRequestKeys = [] } = step
   noteServerNameMismatch(context, request)
-  const { plan: routePlan, redirectUrl } = entryPoint.route(controller, request)
-  const plan = [...checkWebPort(context, step), ...routePlan]
+  const { plan: routePlan, redirectUrl, decision } = entryPoint.route(controller, request)
+  const confirmed = confirmDenial(context, { entryPoint, request, decision }, 'route', routePlan)
+  const plan = [...checkWebPort(context, step), ...confirmed]
   const redirected = redirectUrl === undefined ? undefined : redirectWithinHost(request, redirectUrl)
   if (redirected === undefined) return plan
   context.notes.add('redirects within the host are followed')

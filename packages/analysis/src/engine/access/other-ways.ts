@@ -1,0 +1,187 @@
+// The two premises of a denial that concern how else a client may get to the rule: through a second controller, or
+// through something else that leads to the first.
+
+import { keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { coveringHostnames, routeServices } from '@kubewire/kube-model/gateway'
+import { classOf } from '@kubewire/kube-model/infer'
+import { type AddressRules, addressRulesOf } from '@kubewire/nginx-gen/internal'
+import type { Doubt } from '../../cluster/doubt.ts'
+import { invalidField } from '../../cluster/doubt-reason.ts'
+import { addressRulesOfInstallation, type Installation, otherInstallations } from '../../cluster/installations.ts'
+import { privateNetworks } from '../../cluster/networks.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
+import { describeHostPorts } from '../../input/host-ports.ts'
+import { isExposedService, listServiceEntryPoints } from '../../input/service-entry-points.ts'
+import { vendorObjectsWithBackend } from '../../input/vendor-objects.ts'
+import { parseRanges, rangesContain, sampleInternetAddress } from '../clients/client.ts'
+import { listIngressPathRules, nginxAnnotationPrefix, rankHostMatch } from '../ingress/ingress-rules.ts'
+import { findControllerServices, findSelectingServices } from '../web/controller-pods.ts'
+import { hasPublicNode } from '../web/side-entries.ts'
+import { arrivingThrough } from '../web/web-request.ts'
+import { gatewayScope, ingressScope, isCertainlyPrivate, serviceScope } from './balancer-scope.ts'
+import type { Denial } from './denial.ts'
+
+const hasPrivateAddress = (ranges: readonly string[]): boolean =>
+  parseRanges(ranges).some(({ family, first, last }) =>
+    privateNetworks.some((one) => one.family === family && first <= one.last && one.first <= last),
+  )
+
+const clientOf = ({ request }: Denial): string => request.clientIp?.text ?? sampleInternetAddress
+
+/** Returns the source ranges on which the controller's denial depends. With `satisfy: any`, a login depends on them too. */
+function rangesOf({ hop, decision }: Denial): readonly string[] | undefined {
+  return hop.ranges ?? hop.exemptRanges ?? (decision?.kind === 'denied' && decision.by === 'address' ? [] : undefined)
+}
+
+/** Reports whether the lists may admit a proxy. A list that has the client is a deny list. */
+function mayAdmitProxy(denial: Denial, ranges: readonly string[]): boolean {
+  return ranges.length === 0 || rangesContain(ranges, clientOf(denial)) || hasPrivateAddress(ranges)
+}
+
+const trustsPrivateHeader = ({ header, trustedProxies }: AddressRules): boolean =>
+  header !== undefined && hasPrivateAddress(trustedProxies)
+
+/** A second controller of the class has its own load balancer and ConfigMap. */
+export function findOtherController(denial: Denial): Doubt | undefined {
+  const { context, entryPoint, ingresses } = denial
+  const { nginxController, gateway } = entryPoint
+  if (nginxController === undefined || (gateway === undefined && ingresses.length === 0)) return undefined
+  const others = otherInstallations(context.input, nginxController, ingresses)
+  const other = others.find((one) => mayAdmit(denial, one))
+  if (other === undefined) return undefined
+  return {
+    what: `${other.name} also serves the host`,
+    reason: invalidField('--controller-class'),
+    fix: 'give each controller its own --controller-class and --ingress-class',
+  }
+}
+
+function mayAdmit(denial: Denial, other: Installation): boolean {
+  const { context, controller, hop, request } = denial
+  const exposed = other.services.filter(isExposedService)
+  const isPrivate = exposed.length > 0 && exposed.every((one) => isCertainlyPrivate(serviceScope(context, one)))
+  if (hop.stage === 'service') return !isPrivate || !hop.isPrivate
+  const key = hop.cause?.object?.kind === 'ConfigMap' ? hop.cause.field.replace('data.', '') : undefined
+  if (key !== undefined && other.config[key] !== controller?.effective.config[key]) return true
+  // The denial is the Ingress's own. It holds unless the other controller does not see the request or the client.
+  const passesThrough = denial.ingresses.some(
+    ({ metadata }) => metadata?.annotations?.[`${nginxAnnotationPrefix}ssl-passthrough`] !== undefined,
+  )
+  if (passesThrough && other.options.sslPassthrough && request.scheme === 'https') return true
+  const ranges = rangesOf(denial)
+  if (ranges === undefined) return false
+  const rules = addressRulesOfInstallation(other)
+  if (rules.header !== undefined && rangesContain(rules.trustedProxies, clientOf(denial))) return true
+  const direct = { ...request, snatCause: undefined }
+  const isHidden = !rules.usesProxyProtocol && exposed.some((one) => arrivingThrough(one, direct).snatCause)
+  return isHidden && (mayAdmitProxy(denial, ranges) || trustsPrivateHeader(rules))
+}
+
+/** A private load balancer or list denies only if nothing else leads to the controller from the internet. */
+export function findOtherWay(denial: Denial): Doubt | undefined {
+  const { context, entryPoint, controller, request, hop } = denial
+  if (hop.stage === 'route') {
+    const ranges = rangesOf(denial)
+    if (ranges === undefined || controller === undefined || !mayAdmitProxy(denial, ranges)) return undefined
+    const rules = request.release
+      ? addressRulesOfInstallation(request.release.installation, controller.effective.config)
+      : addressRulesOf(controller.translation.value, undefined)
+    // The proxy is assumed to report the client in the way that nginx expects.
+    if (rules.usesProxyProtocol || trustsPrivateHeader(rules)) return undefined
+  }
+  const services = [
+    ...findSelectingServices(context, entryPoint.pods),
+    ...(entryPoint.gateway?.services ?? []),
+    ...entryPoint.releases().flatMap((one) => one.services),
+  ].filter((one) => webPortsOf(one).length > 0)
+  const front = findRoutingObject(denial, services) ?? findUnfollowedService(denial, services)
+  if (front !== undefined) {
+    const what = `${printRef(front)} also leads to the controller`
+    const fix =
+      hop.stage === 'route'
+        ? 'make nginx see the client, with use-forwarded-headers and proxy-real-ip-cidr'
+        : 'remove it'
+    return { what, object: front, field: 'spec', reason: invalidField('spec'), fix: `${fix}, or make it private` }
+  }
+  if (hop.stage !== 'service' || !isOnNodes(denial) || !hasPublicNode(context, request.clientIp)) return undefined
+  return {
+    what: 'the controller also listens on a Node with a public address',
+    reason: invalidField('hostPort'),
+    fix: "remove the controller's host ports, hostNetwork or node ports, or check that a firewall closes them",
+  }
+}
+
+/** The node ports of a rendered Service are side entries. */
+function isOnNodes({ entryPoint }: Denial): boolean {
+  const hasNodePort = (service: Service): boolean =>
+    listServiceEntryPoints(service).some(({ kind }) => kind === 'nodePort')
+  return (
+    entryPoint.pods.some(({ spec }) => spec.hostNetwork || describeHostPorts(spec).length > 0) ||
+    entryPoint.releases().some(({ release, services }) => release?.usesHostPorts || services.some(hasNodePort))
+  )
+}
+
+/** Returns the ports of a Service that lead to HTTP or HTTPS, and not to the webhook or the metrics. */
+function webPortsOf({ spec }: Service): NonNullable<NonNullable<Service['spec']>['ports']> {
+  return (spec?.ports ?? []).filter(({ port, targetPort = port, protocol = 'TCP' }) => {
+    const isWeb = /^(?:80|443|8000|8080|https?|web|websecure)$/.test(String(targetPort))
+    return protocol === 'TCP' && (isWeb || (port === 80 && typeof targetPort === 'number'))
+  })
+}
+
+/** Finds an Ingress, a route or another product's object that sends requests for the host to one of the Services. */
+function findRoutingObject({ context, entryPoint, request }: Denial, own: readonly Service[]): ObjectRef | undefined {
+  const { input, snapshot } = context
+  const isAlias = ({ spec }: Service): boolean =>
+    own.some(({ metadata }) => `${spec?.externalName}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`))
+  const services = own.length === 0 ? [] : [...own, ...[...snapshot.services].filter(isAlias)]
+  if (services.length === 0) return undefined
+  const keys = new Set<string>(services.map(keyOf))
+  const className = entryPoint.ingresses[0] && (classOf(entryPoint.ingresses[0]) ?? '')
+  const rule = listIngressPathRules([...snapshot.ingresses]).find(
+    ({ ingress, host, backend }) =>
+      keys.has(`${refOf(ingress).namespace}/${backend?.service?.name}`) &&
+      rankHostMatch(host, request.host) !== undefined &&
+      (classOf(ingress) ?? '') !== className &&
+      !isCertainlyPrivate(ingressScope(context, ingress, true)),
+  )
+  if (rule !== undefined) return refOf(rule.ingress)
+  const names = coveringHostnames(request.host)
+  const route = gatewayRoutesOf(snapshot).find((one) => {
+    const { hostnames = [], parentRefs = [] } = one.spec ?? {}
+    const isPublic = ({ name, namespace = refOf(one).namespace ?? '' }: (typeof parentRefs)[number]): boolean =>
+      !isCertainlyPrivate(
+        gatewayScope(context, { kind: 'Gateway', namespace, name }, { hasOwnService: true, hasController: true }),
+      )
+    return (
+      routeServices(one).some(({ namespace, name }) => keys.has(`${namespace}/${name}`)) &&
+      (hostnames.length === 0 || hostnames.some((name) => names.includes(name))) &&
+      parentRefs.some(isPublic)
+    )
+  })
+  const [other] = route
+    ? [route]
+    : services.flatMap((one) => vendorObjectsWithBackend(input.objects, refOf(one, 'Service')))
+  return other && refOf(other)
+}
+
+/** Finds a public Service that `explain` does not follow to the controller, because of its name or its port. */
+function findUnfollowedService(denial: Denial, services: readonly Service[]): ObjectRef | undefined {
+  const { context, entryPoint, request, hop } = denial
+  if (entryPoint.pods.length === 0 || entryPoint.gateway?.services.length || entryPoint.gateway?.hasGeneratedService)
+    return undefined
+  const followed = findControllerServices(context, entryPoint.pods)
+  // Only isolation is about other ports than that of the request.
+  const isOtherPort = (port: number): boolean => context.sampledOwner !== undefined && port !== 80 && port !== 443
+  const direct = { ...request, snatCause: undefined }
+  const found = services.find(
+    (service) =>
+      isExposedService(service) &&
+      webPortsOf(service).some(
+        ({ port }) => isOtherPort(port) || (port === request.port && !followed.includes(service)),
+      ) &&
+      (hop.stage === 'service' || arrivingThrough(service, direct).snatCause) &&
+      !isCertainlyPrivate(serviceScope(context, service, entryPoint.names)),
+  )
+  return found && refOf(found, 'Service')
+}

@@ -1,0 +1,131 @@
+// Reads from the values of an unrendered release of the ingress-nginx or ingress-ts chart how clients get to its
+// controller. The two charts have the same keys and defaults.
+
+import type { Skipped } from '@kubewire/analysis'
+import type { Service } from '@kubewire/kube-model'
+import { fieldsOf, isEmpty, stringsOf, textOf, type UnvalidatedFields } from '../fields.ts'
+import type { Release } from '../gitops/release.ts'
+import { mergeHelmValues } from '../gitops/release-values.ts'
+
+/** The keys of the ConfigMap that say how nginx learns the client's address. */
+const addressKeys = [
+  'use-forwarded-headers',
+  'enable-real-ip',
+  'forwarded-for-header',
+  'proxy-real-ip-cidr',
+  'use-proxy-protocol',
+]
+
+const ownFlags = [
+  'controller-class',
+  'ingress-class',
+  'ingress-class-by-name',
+  'watch-ingress-without-class',
+  'watch-namespace',
+  'enable-ssl-passthrough',
+]
+
+/**
+ * Returns undefined for another chart, and if the values cannot be read or a patch may override them.
+ *
+ * @param valueTexts - its values files and inline values, in order
+ */
+export function readControllerValues(release: Release, valueTexts: readonly string[]): Skipped['controller'] {
+  const { helm, remoteChart, sourceDescription = '', postRenderers = [], path, whyNotRenderable } = release
+  // Without its repository, a HelmRelease still names the chart, or else the OCIRepository.
+  const source = remoteChart?.chart ?? sourceDescription.replace(/^ of \w+ /, '').split(' ')[0]
+  const chart = (['ingress-nginx', 'ingress-ts'] as const).find((name) => source?.split('/').at(-1) === name)
+  if (chart === undefined || helm === undefined || path !== undefined || whyNotRenderable !== undefined)
+    return undefined
+  const values = mergeHelmValues([
+    ...valueTexts,
+    ...helm.set.map((pair) => layerOf(pair, (text) => (/^(?:true|false|null)$/.test(text) ? JSON.parse(text) : text))),
+    ...helm.setString.map((pair) => layerOf(pair, String)),
+  ])
+  const isUnreadable = Object.entries(values).some(
+    ([key, value]) => key === 'sops' || (key.startsWith('(values file') && !isEmpty(value)),
+  )
+  if (isUnreadable || stringsOf(postRenderers).some((text) => /\b(?:Service|ConfigMap)\b/.test(text))) return undefined
+  const controller = fieldsOf(values['controller'])
+  const resource = fieldsOf(controller['ingressClassResource'])
+  const gateway = fieldsOf(values['gatewayAPI'])
+  const namespace = textOf(values['namespaceOverride']) ?? helm.namespace ?? release.namespace ?? 'default'
+  const chartName = textOf(values['nameOverride']) ?? chart
+  const fullName =
+    textOf(values['fullnameOverride']) ??
+    (helm.release.includes(chartName) ? helm.release : `${helm.release}-${chartName}`)
+  const name = `${fullName}-${textOf(controller['name']) ?? 'controller'}`
+  return {
+    chart,
+    classNames: isOn(resource) ? [textOf(resource['name']) ?? 'nginx', ...stringsOf(resource['aliases'])] : [],
+    isDefaultClass: isOn(resource) && resource['default'] === true,
+    sharesGateways: gateway['enabled'] === true && isEmpty(gateway['serviceType']),
+    usesHostPorts: controller['hostNetwork'] === true || fieldsOf(controller['hostPort'])['enabled'] === true,
+    flags: flagsOf(controller, namespace),
+    config: textsOf(controller['config'], addressKeys),
+    services: servicesOf(fieldsOf(controller['service']), name, namespace),
+  }
+}
+
+const isOn = ({ enabled = true }: UnvalidatedFields): boolean => Boolean(enabled)
+
+/** Converts an argument of `--set` to a values file. An index becomes a key, so a list becomes a mapping. */
+function layerOf(pair: string, decode: (text: string) => unknown): string {
+  const [, path = '', text = ''] = /^([^=]*)=(.*)$/s.exec(pair) ?? []
+  const [, items] = /^\{(.*)\}$/s.exec(text) ?? []
+  const keys = path.replaceAll(/\[(\d+)\]/g, '.$1').split(/(?<!\\)\./)
+  const value = items?.split(',') ?? decode(text.replaceAll('\\,', ','))
+  return JSON.stringify(keys.reduceRight((inner, key) => ({ [key.replaceAll('\\', '')]: inner }), value))
+}
+
+/** Returns the entries of a mapping as text, by default all of them. */
+function textsOf(mapping: unknown, keys?: readonly string[]): { readonly [key: string]: string } {
+  const entries = Object.entries(fieldsOf(mapping)).filter(
+    ([key, value]) => value !== null && (keys?.includes(key) ?? true),
+  )
+  return Object.fromEntries(entries.map(([key, value]) => [key, String(value)]))
+}
+
+function flagsOf(controller: UnvalidatedFields, namespace: string): { readonly [name: string]: string } {
+  const scope = fieldsOf(controller['scope'])
+  // The charts pass a flag without a value for an empty string or null.
+  const extra = Object.entries(fieldsOf(controller['extraArgs']))
+    .filter(([name]) => ownFlags.includes(name))
+    .map(([name, value]) => [name, String(value ?? '') || 'true'])
+  return {
+    'controller-class':
+      textOf(fieldsOf(controller['ingressClassResource'])['controllerValue']) ?? 'k8s.io/ingress-nginx',
+    'ingress-class': textOf(controller['ingressClass']) ?? 'nginx',
+    'ingress-class-by-name': String(controller['ingressClassByName'] === true),
+    'watch-ingress-without-class': String(controller['watchIngressWithoutClass'] === true),
+    ...(scope['enabled'] === true && { 'watch-namespace': textOf(scope['namespace']) ?? namespace }),
+    ...Object.fromEntries(extra),
+  }
+}
+
+function servicesOf(values: UnvalidatedFields, name: string, namespace: string): readonly Service[] {
+  if (!isOn(values)) return []
+  const internal = fieldsOf(values['internal'])
+  const build = (own: UnvalidatedFields, suffix: string): Service => ({
+    kind: 'Service',
+    metadata: { name: name + suffix, namespace, annotations: textsOf(own['annotations']) },
+    spec: {
+      type: textOf(own['type']) ?? textOf(values['type']) ?? 'LoadBalancer',
+      ...Object.fromEntries(
+        ['externalTrafficPolicy', 'loadBalancerClass'].flatMap((key) =>
+          textOf(own[key]) === undefined ? [] : [[key, own[key]]],
+        ),
+      ),
+      ...(own['allocateLoadBalancerNodePorts'] === false && { allocateLoadBalancerNodePorts: false }),
+      externalIPs: stringsOf(own['externalIPs']),
+      loadBalancerSourceRanges: stringsOf(own['loadBalancerSourceRanges']),
+      ports: [{ port: 80 }, { port: 443 }],
+    },
+    // In the status, an address only confirms a private name. Home routers often forward public traffic to it.
+    status: { loadBalancer: { ingress: stringsOf(textOf(own['loadBalancerIP'])).map((ip) => ({ ip })) } },
+  })
+  return [
+    ...(isOn(fieldsOf(values['external'])) ? [build(values, '')] : []),
+    ...(internal['enabled'] === true ? [build(internal, '-internal')] : []),
+  ]
+}
