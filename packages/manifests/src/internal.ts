@@ -25,6 +25,7 @@ export { findArtifactDirectories } from './environments/flux-artifacts.ts'
 export {
   buildExclusionFilter,
   controllerOptionsIn,
+  findChartWithoutDependencies,
   loadEnvironment,
   loadEnvironmentStrictly,
   requireRenderedEnvironment,

@@ -14,6 +14,7 @@ import type { Input } from '../input/input.ts'
 import { differingPaths, matchesPathSuffix, type NamedDigests } from './uncompared/changed-values.ts'
 import { releaseLabels } from './uncompared/field-tables.ts'
 import { guardedDigests } from './uncompared/guarded-objects.ts'
+import { temporaryHookDigests } from './uncompared/temporary-hooks.ts'
 import { accessImpactByAnnotation } from './uncompared/unsimulated-values.ts'
 
 /**
@@ -57,6 +58,7 @@ export function findEditedFields(before: Input, after: Input): readonly EditedFi
   return [
     ...objectEdits,
     ...findEditedValues(...guardedDigests(before, after)),
+    ...findEditedValues(...temporaryHookDigests(before, after)),
     ...findEditedValues(nonObjectDigests(before), nonObjectDigests(after), harmlessValues),
   ]
 }

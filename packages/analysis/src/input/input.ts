@@ -72,6 +72,8 @@ export interface Input {
    * are not analysed, but `diff` reports their changes.
    */
   readonly guardedObjects?: readonly KubeObject[]
+  /** The hooks of Helm and Argo CD that do not stay in the cluster. They too are compared, but not analysed. */
+  readonly temporaryHooks?: readonly KubeObject[]
 
   // Settings and sources of an environment
 

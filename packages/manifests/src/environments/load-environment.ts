@@ -119,7 +119,9 @@ export function loadEnvironment(
     return {
       ...input,
       readPaths: output.readPaths.filter((path) => !nonManifests.has(path)).map((path) => relative(root, path)),
-      unresolvedVariables: [...new Set(output.files.flatMap(({ text }) => findUnresolvedVariables(text)))].sort(),
+      unresolvedVariables: [...new Set(output.files.flatMap(({ text }) => findUnresolvedVariables(text)))]
+        .filter((name) => !output.escapedVariables.has(name))
+        .sort(),
       // The Helm values whose changes `diff` ignores.
       harmlessValues: config.settings.diff?.harmlessValues ?? [],
       podCidrs: environment.networks?.pods ?? [],
@@ -180,15 +182,18 @@ export function loadEnvironmentStrictly(...args: Parameters<typeof loadEnvironme
   return requireRenderedEnvironment(environment, loadEnvironment(...args))
 }
 
+/** In an environment, the reason `chart` means a missing dependency: any other failure of a declared chart throws. */
+export const findChartWithoutDependencies = ({ skipped }: Input): Skipped | undefined =>
+  skipped?.find(({ reason }) => reason === 'chart')
+
 /** Applies the checks of `loadEnvironmentStrictly` to an input that is already rendered, and returns it. */
 export function requireRenderedEnvironment({ name }: Environment, input: Input): Input {
   const { objects, problems, skipped = [] } = input
-  // The reason `chart` means a missing dependency here: any other failure of a declared chart has already thrown.
-  const failedChart = skipped.find(({ reason }) => reason === 'chart')
+  const failedChart = findChartWithoutDependencies(input)
   if (failedChart !== undefined)
     throw new InputError(`environment ${name}: ${failedChart.why}; its dependencies need --allow-downloads`)
   const hasSkippedSource = skipped.some(({ reason }) => reason === 'release' || reason === 'remote')
-  if (objects.length + problems.length === 0 && !hasSkippedSource)
+  if (objects.length + problems.length === 0 && !hasSkippedSource && input.temporaryHooks === undefined)
     throw new InputError(`environment ${name}: expected Kubernetes objects, found none`)
   return input
 }

@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path'
 import { ArgumentError, type Input, type ManifestFile, type Skipped } from '@kubewire/analysis'
 import type { Problem } from '@kubewire/kube-model'
 import { substituteVariables } from '../gitops/flux-variables.ts'
+import type { DeployedFile } from '../gitops/hooks.ts'
 import type { ChartApis } from '../helm/chart-apis.ts'
 import { createTemplateLocator, listChartTemplates } from '../helm/chart-output.ts'
 import type { GuardedChart } from '../helm/guarded-objects.ts'
@@ -57,7 +58,7 @@ export interface ReadHooks {
 
 /** The collected manifest texts, and what was skipped. */
 export interface CollectedManifests {
-  readonly files: ManifestFile[]
+  readonly files: DeployedFile[]
   readonly skipped: Skipped[]
   readonly problems: Problem[]
   /** The Flux and Argo CD objects, such as `HelmRelease shop/web`, that were rendered or are already in `skipped`. */
@@ -108,7 +109,7 @@ export function collectManifests(flags: FileFlags, hooks: ReadHooks, workspace: 
     const { waitForOutput, renderGuarded } = startHelmChart(workspace, chart, source, options, allowsDownloads)
     const text = waitForOutput()
     const file = { name: join(chart, '(rendered)'), text: substitute(text), locate: createTemplateLocator(chart, text) }
-    collected.files.push(file)
+    collected.files.push({ ...file, hookReader: 'helm' })
     collected.guardedCharts.push({ file, render: () => renderGuarded().map(substitute) })
     // The chart is the directory that was given, so IDs are relative to it.
     const root = chart

@@ -2,6 +2,7 @@
 
 import { type Input, InputError, readManifests } from '@kubewire/analysis'
 import { describeSkipped } from '@kubewire/analysis/internal'
+import { splitTemporaryHooks } from '../gitops/hooks.ts'
 import { findGuardedObjects } from '../helm/guarded-objects.ts'
 import { createWorkspace, type Workspace } from '../workspace.ts'
 import { type CollectedManifests, collectManifests, type FileFlags, type ReadHooks } from './find-files.ts'
@@ -33,7 +34,7 @@ export function loadFiles(flags: FileFlags, hooks: ReadHooks = {}): Input {
 
 function requireObjects(input: Input, collected: CollectedManifests, flags: FileFlags): Input {
   const { skipped = [] } = input
-  if (input.objects.length > 0) return input
+  if (input.objects.length > 0 || input.temporaryHooks !== undefined) return input
   // An empty result is not an error if decoding reported a problem. Nor is it one if something that may contain objects
   // was skipped: a Flux or Argo CD object (`release`) or some of its fields (`field`), a SOPS-encrypted object
   // (`encrypted`), or a resource or chart that was not downloaded (`remote`).
@@ -78,11 +79,16 @@ function decodeCollectedManifests(
   namespace: string | undefined,
   hooks: ReadHooks,
 ): Input {
-  const input = readManifests(collected.files, {
-    namespace: namespace ?? '',
-    validate: validateObject,
-    onFile: ({ name, text }) => hooks.onProgress?.(`reading ${name}`, text.length > largeFileBytes),
-  })
+  const files = collected.files.map(splitTemporaryHooks)
+  const hookFiles = files.flatMap(({ temporary }) => temporary ?? [])
+  const input = readManifests(
+    files.map(({ lasting }) => lasting),
+    {
+      namespace: namespace ?? '',
+      validate: validateObject,
+      onFile: ({ name, text }) => hooks.onProgress?.(`reading ${name}`, text.length > largeFileBytes),
+    },
+  )
   // `readManifests` does not render Flux and Argo CD objects, and lists them as skipped. Drop the entries for those in
   // `followedReleases`, which were either rendered earlier or are already in `collected.skipped`.
   const skipped = [
@@ -92,6 +98,7 @@ function decodeCollectedManifests(
   return {
     ...input,
     skipped,
+    ...(hookFiles.length > 0 && { temporaryHooks: readManifests(hookFiles, { namespace: namespace ?? '' }).objects }),
     origins: collected.origins,
     templates: collected.templates,
     problems: [...collected.problems, ...input.problems],

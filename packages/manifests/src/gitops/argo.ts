@@ -9,7 +9,7 @@ import { escapeCommas, isRootPath, type Release, type ReleaseOwner } from './rel
 export function translateArgoApplication(owner: ReleaseOwner, spec: UnvalidatedFields): readonly Release[] {
   const destination = fieldsOf(spec['destination'])
   const namespace = textOf(destination['namespace'])
-  const clusterName = textOf(destination['name'] ?? destination['server'])
+  const clusterName = textOf(destination['name']) ?? textOf(destination['server'])
   const isLocalCluster = /^in-cluster$|kubernetes\.default\.svc/.test(clusterName ?? '')
   const cluster = isLocalCluster ? undefined : clusterName
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
@@ -69,6 +69,7 @@ function translateSource({ ref, name }: ReleaseOwner, source: UnvalidatedFields)
   const repo = textOf(source['repoURL']) ?? ''
   const version = textOf(source['targetRevision'])
   const inlineValues = isEmpty(helm['valuesObject']) ? textOf(helm['values']) : JSON.stringify(helm['valuesObject'])
+  const valueFiles = listOf(helm['valueFiles']).map(String)
   const parameters = listOf(helm['parameters']).map(fieldsOf)
   // Argo CD writes the URL of an OCI registry with the scheme `oci://` or without any.
   const remoteChart = /^https?:/.test(repo)
@@ -81,6 +82,7 @@ function translateSource({ ref, name }: ReleaseOwner, source: UnvalidatedFields)
   const mayBeOtherRepository = chart === undefined && !isChart && isRootPath(path ?? '')
   return {
     name: ref,
+    deployer: 'argo',
     path: chart !== undefined || mayBeOtherRepository ? undefined : path,
     isChart,
     remoteChart: chart === undefined ? undefined : remoteChart,
@@ -95,7 +97,9 @@ function translateSource({ ref, name }: ReleaseOwner, source: UnvalidatedFields)
     helm: {
       release: textOf(helm['releaseName']) ?? name,
       namespace: textOf(helm['namespace']),
-      valuesFiles: listOf(helm['valueFiles']).map((file) => pathFromRoot(String(file), path)),
+      valuesFiles: valueFiles.map((file) => pathFromRoot(file, path)),
+      // A remote chart is its own root, so only the file of another source is in the repository.
+      ...(chart !== undefined && { isInRemoteChart: valueFiles.map((file) => !file.startsWith('$')) }),
       values: inlineValues === undefined ? [] : [inlineValues],
       set: parameters.filter(({ forceString }) => forceString !== true).map(printSetArgument),
       setString: parameters.filter(({ forceString }) => forceString === true).map(printSetArgument),
@@ -105,8 +109,8 @@ function translateSource({ ref, name }: ReleaseOwner, source: UnvalidatedFields)
 
 /** Formats a Helm parameter for `--set` or `--set-string`. Commas are escaped, except in a list such as `{a,b}`. */
 function printSetArgument({ name, value }: UnvalidatedFields): string {
-  const isList = /^\{.*\}$/.test(String(value))
-  return `${name}=${isList ? value : escapeCommas(value)}`
+  const text = String(value ?? '')
+  return `${name}=${/^\{.*\}$/.test(text) ? text : escapeCommas(text)}`
 }
 
 /**

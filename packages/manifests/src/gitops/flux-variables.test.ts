@@ -17,6 +17,13 @@ it.each([
   ['a: ["${RANGES}", "${PORT}", "${ABSENT}"]', ['a,b', 8080, '${ABSENT}']],
   ['a: "*.${PORT}"', '*.8080'],
   ['a: "port: ${PORT}"', 'port: 8080'],
+  ['a: ${ABSENT:-${PORT}}.org', '8080.org'],
+  ['a: ${ON:-${PORT}}.org', 'true.org'],
+  ['a: ${A:-x${B:=y${PORT}}z}', 'xy8080z'],
+  ['a: ${A:-${ABSENT}}', '${ABSENT}'],
+  ['a: /$$2 $1 $$$$', '/$2 $1 $$'],
+  ['a: $${PORT} $$${PORT} $${A:-${PORT}}', '${PORT} $8080 ${A:-8080}'],
+  ['a: x${A ${B\nb: ${PORT}', 'x${A ${B'],
   ['a: |\n  port: "${PORT}"\nb: "${PORT}"\n', 'port: "8080"\n'],
 ])('Flux turns the field a of %j into %j', (text, value) => {
   expect(parseYamlOrKeepText(substituteVariables(text, variables)).a).toEqual(value)
@@ -32,4 +39,8 @@ it('gives invalid YAML for a value that needs the dropped quotes', () => {
 
 it("keeps the quotes around the user's variables where Flux does not substitute", () => {
   expect(substituteVariables('a: "${PORT}"', undefined, variables)).toBe('a: "8080"')
+})
+
+it('keeps the escape where Flux does not substitute', () => {
+  expect(substituteVariables('a: $$1 $${PORT}', undefined, variables)).toBe('a: $$1 $${PORT}')
 })

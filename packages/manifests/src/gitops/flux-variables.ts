@@ -24,14 +24,15 @@ export function substituteVariables(
 ): string {
   if (fluxVariables === undefined && isEmpty(userVariables)) return text
   const allVariables = { ...userVariables, ...fluxVariables }
-  // `$${name}` is Flux's escape for a literal `${name}`, so the pattern skips it.
+  const expand = (expression: string): string | undefined => {
+    const [, name = '', operation = ''] = /^(\w+)(.*)$/.exec(expression) ?? []
+    const value = Object.hasOwn(allVariables, name) ? String(allVariables[name]) : undefined
+    if (fluxVariables !== undefined) return expandVariable(value?.replaceAll('\n', ''), operation)
+    // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
+    return value === undefined ? undefined : expandVariable(value, operation)
+  }
   const replace = (document: string): string =>
-    document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
-      const value = Object.hasOwn(allVariables, name) ? String(allVariables[name]) : undefined
-      if (fluxVariables !== undefined) return expandVariable(value?.replaceAll('\n', ''), operation) ?? whole
-      // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
-      return value === undefined ? whole : (expandVariable(value, operation) ?? whole)
-    })
+    replaceExpressions(document, expand, fluxVariables === undefined ? '$$' : '$')
   const substitute = fluxVariables === undefined ? replace : (document: string) => replaceAsFlux(document, replace)
   const disablesSubstitution = /^ {2,4}kustomize\.toolkit\.fluxcd\.io\/substitute: *["']?disabled/m
   return text
@@ -39,6 +40,32 @@ export function substituteVariables(
     .map((document) => (disablesSubstitution.test(document) ? document : substitute(document)))
     .join('')
 }
+
+/**
+ * Replaces each `${…}` for which `expand` returns a text, the innermost first. Outside of them, Flux's escape `$$`
+ * becomes `escaped`, so `$${name}` is no variable.
+ */
+function replaceExpressions(text: string, expand: (expression: string) => string | undefined, escaped: string): string {
+  if (!text.includes('$')) return text
+  // The text before each `${` that is still open.
+  const outer: string[] = []
+  let current = ''
+  for (const [token] of text.matchAll(/\$\$\{?|\$\{|[$}\n]|[^$}\n]+/g)) {
+    if (token.startsWith('$$') && outer.length === 0) current += escaped + token.slice(2)
+    else if (token.endsWith('${')) {
+      outer.push(current + token.slice(0, -2))
+      current = ''
+    } else if (token === '}' && outer.length > 0) current = `${outer.pop()}${expand(current) ?? `\${${current}}`}`
+    else if (token === '\n' && outer.length > 0)
+      current = `${outer.splice(0).reduce((all, part) => `${all}\${${part}`)}\${${current}\n`
+    else current += token
+  }
+  return [...outer, current].join('${')
+}
+
+/** Returns the names of the variables that a text escapes as `$${name}`. */
+export const findEscapedVariables = (text: string): readonly string[] =>
+  [...text.matchAll(/\$\$\{(\w+)/g)].map(([, name = '']) => name)
 
 /** Matches a string that Go's YAML library prints with quotes or as a block, although it has a variable. */
 const needsQuotes = /^[\s#,[\]{}&*!|>'"%@`]|^[-?:] |: | #|[:\s]$|\n/

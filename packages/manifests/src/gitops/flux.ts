@@ -26,6 +26,7 @@ export function translateFluxKustomization(
   const mayBeOtherRepository = isRootPath(path) && !isBootstrapSource
   return {
     name: ref,
+    deployer: 'flux',
     path: mayBeOtherRepository ? undefined : path,
     sourceDescription: `${path} of ${kind} ${name}`,
     isRecursive: true,
@@ -52,6 +53,7 @@ export function translateHelmRelease(owner: ReleaseOwner, spec: UnvalidatedField
   const chartName = textOf(chart['chart']) ?? ''
   // A chart in a GitRepository is assumed to be in this checkout, and its name is its path.
   const isLocal = kind === 'GitRepository'
+  const source = fieldsOf(findObject(kind, name, namespace)?.spec)
   const valuesFrom = listOf(spec['valuesFrom']).map((entry) => readValuesFrom(fieldsOf(entry), owner, findObject))
   const valuesFiles = listOf(chart['valuesFiles']).map(String)
   const targetNamespace = textOf(spec['targetNamespace'])
@@ -61,12 +63,12 @@ export function translateHelmRelease(owner: ReleaseOwner, spec: UnvalidatedField
   }))
   return {
     name: owner.ref,
+    deployer: 'flux',
     path: isLocal ? chartName : undefined,
     isChart: true,
     sourceDescription: `${chartName} of ${kind} ${name}`,
-    remoteChart: isLocal
-      ? undefined
-      : resolveRemoteChart(chartName, chart['version'], fieldsOf(findObject(kind, name, namespace)?.spec)),
+    remoteChart: isLocal ? undefined : resolveRemoteChart(chartName, chart['version'], source),
+    chartDigest: textOf(fieldsOf(source['ref'])['digest']),
     ...(isLocal && { sourceIgnore: ignorePatternsOf(findObject(kind, name, namespace)) }),
     ...(valuesFiles.length > 0 && { replacesDefaultValues: true }),
     namespace: targetNamespace ?? owner.namespace,
@@ -127,7 +129,7 @@ function shortenReleaseName(name: string): string {
 function resolveRemoteChart(name: string, chartVersion: unknown, source: UnvalidatedFields): Release['remoteChart'] {
   const url = textOf(source['url'])
   const { tag, semver } = fieldsOf(source['ref'])
-  const version = textOf(chartVersion ?? tag ?? semver)
+  const version = textOf(chartVersion ?? semver ?? tag)
   if (url?.startsWith('oci://')) return { chart: [url.replace(/\/$/, ''), name].filter(Boolean).join('/'), version }
   return url === undefined ? undefined : { chart: name, repo: url, version }
 }

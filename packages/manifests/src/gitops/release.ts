@@ -10,6 +10,8 @@ export interface Release {
   readonly name: string
   /** Where that object comes from: its manifest, or the kustomization or chart whose output contains it. */
   readonly position?: Position
+  /** The tool that deploys it, if that is known. */
+  readonly deployer?: 'flux' | 'argo'
   /** The source's path, relative to the repository root. */
   readonly path?: string | undefined
   /** Whether `path` must be a chart. Otherwise its files determine how it is rendered. */
@@ -18,6 +20,8 @@ export interface Release {
   readonly remoteChart?:
     | { readonly chart: string; readonly repo?: string; readonly version?: string | undefined }
     | undefined
+  /** The digest of `remoteChart` in an OCI registry, which overrides its version. */
+  readonly chartDigest?: string | undefined
   /** The namespace for objects that have none. */
   readonly namespace?: string | undefined
   /** The cluster that it is deployed to, if the repository has several. */
@@ -48,6 +52,8 @@ export interface Release {
     readonly namespace?: string | undefined
     /** The values files, relative to the repository root. */
     readonly valuesFiles: readonly string[]
+    /** For each of `valuesFiles`, whether it counts from the root of the remote chart instead. */
+    readonly isInRemoteChart?: readonly boolean[]
     /** The text of further values files, in order. */
     readonly values: readonly string[]
     /** `KEY=VALUE` arguments for `--set` and `--set-string`. */

@@ -136,7 +136,7 @@ it.each([
   [`${variable('A:1')} ${variable('A:1:2')}`, { A: 'abcd' }, {}, 'bcd bc'],
   [variable('A/./-'), {}, {}, variable('A/./-')],
   [variable('A%%b'), { A: 'ab' }, {}, variable('A%%b')],
-  [`$${variable('A')}`, { A: 'x' }, {}, `$${variable('A')}`],
+  [`$${variable('A')}`, { A: 'x' }, {}, variable('A')],
 ])('%s with %j and the flags %j is %s', (text, variables, given, wanted) => {
   expect(substituteVariables(text, variables, given)).toBe(wanted)
 })

@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { manifestLimits } from '@kubewire/kube-model/manifest'
+import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
 import { isDirectory, listFilesFollowingLinks, readFileText } from '../read-file.ts'
 
 type ChartFile = readonly [pathInChart: string, content: Buffer]
@@ -22,6 +22,12 @@ export function readChartTexts(chart: string, pattern: RegExp): readonly string[
     if (packagedSubchart.test(path)) return textsInArchive(file)
     return pattern.test(path) ? readFileText(file) : []
   })
+}
+
+/** Returns the text of one file of a packaged chart. `path` counts from the chart's root. */
+export function readArchivedFile(archive: string, path: string): string | undefined {
+  const content = unpack(readFileSync(archive)).find(([name]) => name === join('.', path))?.[1]
+  return content && decodeText(content)
 }
 
 /** Returns a pattern for `readChartTexts` that matches `path`, a regular expression, in a chart and its subcharts. */

@@ -12,7 +12,8 @@ import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewi
 import { digestOf, leafDigests } from '@kubewire/analysis/internal'
 import { groupBy, type KubeObject, type Problem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
-import { substituteVariables } from '../gitops/flux-variables.ts'
+import { findEscapedVariables, substituteVariables } from '../gitops/flux-variables.ts'
+import type { DeployedFile } from '../gitops/hooks.ts'
 import type { Release } from '../gitops/release.ts'
 import { mayAlterKind } from '../gitops/release-fields.ts'
 import { type ReadyRelease, ReleaseQueue } from '../gitops/release-queue.ts'
@@ -23,12 +24,18 @@ import { isChart, isDirectory, readFileText } from '../read-file.ts'
 import { findUnvendoredDependencies } from './chart-dependencies.ts'
 import { displayPath, pathIdOf, type ReleasePart, type Repository, resolveReleaseSource } from './repository.ts'
 import { startChartPart } from './start-chart.ts'
-import { listDeployedPaths, startKustomizationPart, startRelease, usesKustomizationAt } from './start-release.ts'
+import {
+  isSkippedByDeployer,
+  listDeployedPaths,
+  startKustomizationPart,
+  startRelease,
+  usesKustomizationAt,
+} from './start-release.ts'
 import { listSourceInputPaths, summarizeUnrenderedRelease } from './unrendered-content.ts'
 
 /** The result of rendering a repository. */
 export interface RenderedTree {
-  readonly files: ManifestFile[]
+  readonly files: DeployedFile[]
   readonly skipped: Skipped[]
   readonly problems: Problem[]
   /** The Flux and Argo CD objects that were followed, successfully or not, each as `Kind namespace/name`. */
@@ -45,6 +52,8 @@ export interface RenderedTree {
   /** The Helm templates of the charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
   readonly guardedCharts: GuardedChart[]
+  /** The names for which Flux has turned `$${name}` into the literal text `${name}`. */
+  readonly escapedVariables: Set<string>
 }
 
 /** How a repository is rendered. */
@@ -85,6 +94,7 @@ export class ReleaseRenderer {
     readPaths: [],
     templates: [],
     guardedCharts: [],
+    escapedVariables: new Set(),
   }
   readonly #queue = new ReleaseQueue()
   /** Directories and files that have been rendered or read, or that belong to the directory of a release. */
@@ -102,6 +112,8 @@ export class ReleaseRenderer {
   readonly #renderedReleases = new Set<string>()
   /** The bootstrap releases that have been rendered, by `bootstrapKey`. */
   readonly #renderedBootstrapKeys = new Set<string>()
+  /** The clusters to which the Applications of each name deploy. */
+  readonly #destinations = new Map<string, Set<string>>()
   readonly #repository: Repository
   readonly #options: RepositoryRenderOptions
   /**
@@ -119,7 +131,15 @@ export class ReleaseRenderer {
 
   /** Returns the result, without the files that a release has superseded. */
   finalResult(): RenderedTree {
-    return { ...this.result, files: this.result.files.filter((file) => !this.#supersededFiles.has(file)) }
+    // A release's ID includes its cluster, so a move to another cluster shows only under its name.
+    const destinations = [...this.#destinations].flatMap(([name, [cluster, ...others]]) =>
+      others.length === 0 ? [[name, `deployed to ${cluster}`] as const] : [],
+    )
+    return {
+      ...this.result,
+      origins: new Map([...destinations, ...this.result.origins]),
+      files: this.result.files.filter((file) => !this.#supersededFiles.has(file)),
+    }
   }
 
   /** Adds a file as a plain manifest. If a release turns out to deploy it, the release's rendering replaces it. */
@@ -159,6 +179,11 @@ export class ReleaseRenderer {
       const key = JSON.stringify({ ...release, position: undefined })
       followedReleases.add(release.name)
       origins.set(idOfRelease(release), release.sourceDescription ?? '')
+      if (release.deployer === 'argo' && release.cluster !== undefined)
+        this.#destinations.set(
+          release.name,
+          (this.#destinations.get(release.name) ?? new Set<string>()).add(release.cluster),
+        )
       if (this.#renderedReleases.has(key)) continue
       // A bootstrap release's directory has already been read. It is rendered only if it modifies those files, and only
       // once.
@@ -185,8 +210,10 @@ export class ReleaseRenderer {
     const hasParameters = [kustomizeEdits, variables, helm].some((parameter) => parameter !== undefined)
     if (hasParameters || unevaluatedFields.length > 0) return true
     const path = resolveReleaseSource(this.#repository, release) ?? ''
-    // The output also differs if Flux's ignore patterns (`spec.ignore` or `.sourceignore`) drop one of the files.
-    return listDeployedPaths(this.#repository, path, release)
+    // The output also differs if Flux, or its ignore patterns (`spec.ignore` or `.sourceignore`), drop one of the files.
+    const entries = listDeployedPaths(this.#repository, path, release)
+    if (entries.some((entry) => isSkippedByDeployer(this.#repository, release, entry))) return true
+    return entries
       .flatMap((entry) => listSourceInputPaths(this.#repository, entry))
       .some(buildSourceIgnoreFilter(this.#repository.root, release))
   }
@@ -295,11 +322,14 @@ export class ReleaseRenderer {
     }
   }
 
-  /** Reports whether a chart failed for lack of a template from a dependency that was not downloaded. */
+  /** Reports whether a chart failed for lack of a template or default value of a dependency that was not downloaded. */
   #isMissingDependency(error: InputError, chart: string | undefined): boolean {
     const { root, allowsDownloads, workspace } = this.#repository
     if (allowsDownloads || !workspace.isInstalled('helm')) return false
-    return /no template "/.test(String(error)) && findUnvendoredDependencies(chart ?? root, root).length > 0
+    const [, missingValuesOf] = /<\$?\.(?:Values|Subcharts)\.(\w+)\..*nil pointer/.exec(error.message) ?? []
+    return findUnvendoredDependencies(chart ?? root, root).some(
+      ({ name, fields }) => error.message.includes('no template "') || (fields['alias'] ?? name) === missingValuesOf,
+    )
   }
 
   /** Records a failed job as skipped, with digests of its input so that a diff can still detect a change. */
@@ -321,13 +351,21 @@ export class ReleaseRenderer {
   /** Waits until one file, kustomization or chart is rendered, adds it to the result, and queues the releases in it. */
   #collectPart(
     { inputPath, readPaths = [inputPath], waitForFile, skipped = [], waitForTemplates, renderGuarded }: ReleasePart,
-    { variables, namespace, cluster }: Release,
+    { variables, namespace, cluster, deployer, helm }: Release,
     { isStandalone }: { readonly isStandalone: boolean },
   ): ManifestFile {
     const rendered = waitForFile()
-    const substitute = (text: string): string => substituteVariables(text, variables, this.#options.variables)
-    const file = {
+    const { escapedVariables } = this.result
+    if (variables !== undefined) for (const name of findEscapedVariables(rendered.text)) escapedVariables.add(name)
+    // What was escaped in the values of a release stays literal in its output.
+    const userVariables = Object.entries(this.#options.variables ?? {}).filter(
+      ([name]) => !escapedVariables.has(name) || !helm?.values.some((text) => text.includes(`\${${name}`)),
+    )
+    const substitute = (text: string): string => substituteVariables(text, variables, Object.fromEntries(userVariables))
+    const hookReader = deployer === 'argo' ? deployer : waitForTemplates && 'helm'
+    const file: DeployedFile = {
       ...rendered,
+      ...(hookReader && { hookReader }),
       text: substitute(rendered.text),
       ...(namespace === undefined ? {} : { namespace }),
       ...(cluster === undefined ? {} : { cluster }),

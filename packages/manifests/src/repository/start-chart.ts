@@ -9,6 +9,7 @@ import type { UnvalidatedFields } from '../fields.ts'
 import type { Release } from '../gitops/release.ts'
 import { mergeHelmValues } from '../gitops/release-values.ts'
 import { buildSourceIgnoreFilter } from '../gitops/source-ignore.ts'
+import { readArchivedFile } from '../helm/chart-files.ts'
 import { createTemplateLocator, listChartTemplates } from '../helm/chart-output.ts'
 import { isDirectory, listFilesFollowingLinks, readFileText } from '../read-file.ts'
 import { type StartedChart, startHelmChart } from '../templating/start-helm-chart.ts'
@@ -31,10 +32,11 @@ import {
 /** Starts rendering a chart. `directory` is undefined for a remote chart. */
 export function startChartPart(repository: Repository, directory: string | undefined, release: Release): ReleasePart {
   const { workspace, kustomizer, tree, root, allowsDownloads } = repository
-  const { helm, remoteChart, postRenderers = [] } = release
+  const { helm, remoteChart, chartDigest, postRenderers = [] } = release
   const inputPath = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
   const isIgnored = buildSourceIgnoreFilter(root, release)
-  const repositoryValuesFiles = resolveValuesFiles(repository, release, isIgnored)
+  const resolvedValuesFiles = resolveValuesFiles(repository, release, isIgnored)
+  const repositoryValuesFiles = resolvedValuesFiles.flat()
   const inlineValuesFiles = (helm?.values ?? []).map((text) => workspace.writeTempFile('values.yaml', text))
   const valuesFiles = [...repositoryValuesFiles, ...inlineValuesFiles]
   const defaultsFile = join(inputPath, 'values.yaml')
@@ -49,13 +51,20 @@ export function startChartPart(repository: Repository, directory: string | undef
     throw new InputError('its source ignores its chart')
   const name = directory ?? release.name
   const namespace = helm?.namespace ?? release.namespace ?? repository.defaultNamespace ?? ''
-  const chartOptions = { ...helm, values: valuesFiles, namespace }
   const prepared =
     directory === undefined && remoteChart !== undefined
-      ? startChartDownload(workspace, remoteChart)
+      ? startChartDownload(workspace, chartDigest ? { chart: `${remoteChart.chart}@${chartDigest}` } : remoteChart)
       : startPreparingChart(workspace, name, { dependencies, allowsDownloads, ignoredFiles, dropsDefaults })
-  const startHelm = (): StartedChart =>
-    startHelmChart(workspace, name, prepared.waitForChart(), chartOptions, allowsDownloads, release.cluster)
+  const startHelm = (): StartedChart => {
+    const source = prepared.waitForChart()
+    const namedFiles = (helm?.valuesFiles ?? []).flatMap((path, index) =>
+      helm?.isInRemoteChart?.[index]
+        ? extractValuesFile(repository, release, source.chart, path)
+        : (resolvedValuesFiles[index] ?? []),
+    )
+    const values = [...namedFiles, ...inlineValuesFiles]
+    return startHelmChart(workspace, name, source, { ...helm, values, namespace }, allowsDownloads, release.cluster)
+  }
   // Waiting for a download here would keep the other releases from starting theirs.
   let started = prepared.isDownloading ? undefined : startHelm()
   const chart = (): StartedChart => {
@@ -103,15 +112,32 @@ export function startChartPart(repository: Repository, directory: string | undef
   }
 }
 
-/** Returns the absolute paths of a release's values files. A missing one throws, unless the release ignores those. */
+/** Copies a values file out of a downloaded chart. A missing one throws, unless the release ignores those. */
+function extractValuesFile(
+  { workspace }: Repository,
+  release: Release,
+  archive: string,
+  path: string,
+): readonly string[] {
+  const text = readArchivedFile(archive, path)
+  if (text !== undefined) return [workspace.writeTempFile('values.yaml', text)]
+  if (release.ignoresMissingFiles) return []
+  throw new InputError(`the values file ${path} is not in its chart`)
+}
+
+/**
+ * Returns a list for each values file, with its absolute path if it is in the repository. A missing one throws, unless
+ * the release ignores those.
+ */
 function resolveValuesFiles(
   repository: Repository,
   { helm, ignoresMissingFiles }: Release,
   isIgnored: (file: string) => boolean,
-): readonly string[] {
-  return (helm?.valuesFiles ?? []).flatMap((path) => {
+): readonly (readonly string[])[] {
+  return (helm?.valuesFiles ?? []).map((path, index) => {
+    if (helm?.isInRemoteChart?.[index]) return []
     const file = resolveInRepository(repository, path)
-    if (file !== undefined && !isIgnored(file)) return file
+    if (file !== undefined && !isIgnored(file)) return [file]
     if (ignoresMissingFiles) return []
     throw new InputError(`the values file ${path} is ${file ? 'ignored by its source' : 'not in this repository'}`)
   })

@@ -71,17 +71,27 @@ export function startRelease(
   // A source that is a file is a packaged chart.
   if (!isDirectory(path)) return [startChartPart(repository, path, release)]
   // Add the image overrides that Argo CD reads from `.argocd-source` files in the directory.
-  const helm = release.helm && {
-    ...release.helm,
-    setString: [...release.helm.setString, ...readArgoImageOverrides(path)],
-  }
-  // A directory can be both a chart and a kustomization. It is then rendered as a chart if the release has Helm
-  // settings.
-  if (isChart(path) && helm !== undefined) return [startChartPart(repository, path, { ...release, helm })]
-  if (usesKustomizationAt(repository, path, release)) return [startKustomizationPart(repository, path, release)]
+  const overrides = release.helm ? readArgoImageOverrides(path) : []
+  const helm = release.helm && { ...release.helm, setString: [...release.helm.setString, ...overrides] }
+  // A directory can be both a chart and a kustomization. Only Helm settings then choose the chart.
+  const prefersChart = isChart(path) && (release.isChart === true || overrides.length > 0)
+  if (!prefersChart && usesKustomizationAt(repository, path, release))
+    return [startKustomizationPart(repository, path, release)]
   return isChart(path)
-    ? [startChartPart(repository, path, release)]
+    ? [startChartPart(repository, path, { ...release, ...(helm && { helm }) })]
     : startPlainDirectoryParts(repository, path, release)
+}
+
+/**
+ * Reports whether the deployer passes over a file of a plain directory.
+ * Source: `scanManifests` of fluxcd/pkg, and `getPotentiallyValidManifestFile` of Argo CD.
+ */
+export function isSkippedByDeployer({ filesByPath }: Repository, { deployer }: Release, path: string): boolean {
+  const text = filesByPath.get(path)?.text
+  if (text === undefined) return false
+  return deployer === 'flux'
+    ? path.endsWith('.json')
+    : deployer === 'argo' && text.includes('+argocd:skip-file-rendering')
 }
 
 /**
@@ -153,7 +163,12 @@ function startPlainDirectoryParts(repository: Repository, path: string, release:
   const contents = listDeployedPaths(repository, path, release).filter((entry) => {
     const name = relative(path, entry)
     const isExcluded = excludeGlob !== undefined && matchesGlob(excludeGlob, name)
-    return matchesGlob(includeGlob, name) && !isExcluded && !isIgnored(entry)
+    return (
+      matchesGlob(includeGlob, name) &&
+      !isExcluded &&
+      !isIgnored(entry) &&
+      !isSkippedByDeployer(repository, release, entry)
+    )
   })
   const isResource = (entry: string): boolean => {
     const file = filesByPath.get(entry)

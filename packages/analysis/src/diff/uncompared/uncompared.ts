@@ -15,6 +15,7 @@ import { proxySettings } from './known-proxies.ts'
 import { toWholeContentDigest } from './not-modelled.ts'
 import { vendorAnnotationChanges } from './object-values.ts'
 import { nameWithoutVersion } from './remote-bases.ts'
+import { temporaryHookDigests } from './temporary-hooks.ts'
 import { compareUnjudgedFields, otherApiChanges, uncheckedNames } from './unjudged-fields.ts'
 
 /**
@@ -73,6 +74,7 @@ export function findUncomparedChanges([before, wholeAfter]: readonly [Input, Inp
     { title: 'fields that are not evaluated', ...compareUnjudgedFields(before, after, scope) },
     { title: 'objects that charts render for other APIs', ...compareDigests(...guardedDigests(before, after)) },
     { title: 'annotations that other controllers act on', ...vendorAnnotationChanges(before, after) },
+    { title: 'temporary hooks', ...compareDigests(...temporaryHookDigests(before, after)) },
   ]
   // Templates are compared only if both sides have charts.
   const hasCharts = Boolean(before.templates?.length && after.templates?.length)
