@@ -6,7 +6,8 @@ import { InputError } from '@kubewire/analysis'
 import { helmApiVersions } from '@kubewire/analysis/internal'
 import type { Release } from './gitops/release.ts'
 import { readChartTexts } from './helm/chart-files.ts'
-import { readFileText } from './read-file.ts'
+import { hashFile, readFileText } from './read-file.ts'
+import { hashFilesAt, startCached } from './render-cache.ts'
 import type { RenderInputs } from './unstable/field-sources.ts'
 import { readInputFiles, startPinned } from './unstable/render-twice.ts'
 import type { Workspace } from './workspace.ts'
@@ -117,7 +118,7 @@ export function startHelmTemplate(
     )
   // Values from a pipe or a URL cannot be read again, so what is behind a field would be unknown.
   if (!values.every((file) => existsSync(file) && statSync(file).isFile())) return start()
-  return startPinned(workspace.unstableFields, start, () => ({
+  const readInputs = (): RenderInputs => ({
     // A downloaded chart is identified by its address and version.
     ...(remoteChart
       ? { files: new Map(), downloadedTexts: readChartTexts(chart, /./) }
@@ -126,7 +127,21 @@ export function startHelmTemplate(
     set: [...set, ...setString],
     parameters: [release, namespace, remoteChart ?? false],
     isRemote: false,
-  }))
+  })
+  return startCached(
+    workspace,
+    () => [
+      hashFilesAt(workspace, chart, [chart]),
+      values.map(hashFile),
+      set,
+      setString,
+      apiVersions,
+      release,
+      namespace,
+      remoteChart,
+    ],
+    () => startPinned(workspace.unstableFields, start, readInputs),
+  )
 }
 
 /**

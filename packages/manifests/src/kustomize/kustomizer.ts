@@ -19,6 +19,7 @@ import {
 } from '../kustomizations.ts'
 import { isChart, isDirectory, readFileText, readTextsAt } from '../read-file.ts'
 import { startKustomize, type WaitForOutput } from '../render.ts'
+import { hashFilesAt, startCached } from '../render-cache.ts'
 import { hasRemoteSchemas } from '../templating/local-schemas.ts'
 import { readInputFiles } from '../unstable/render-twice.ts'
 import type { Workspace } from '../workspace.ts'
@@ -120,13 +121,6 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       trimmedKustomizations,
       resourcePaths,
     )
-    // With nothing to edit, omit or download, the directory is rendered in place.
-    if (!isEdited && kustomizations.every(({ remoteRefs }) => remoteRefs.length === 0))
-      return {
-        waitForOutput: startKustomize(workspace, directory, resolve(directory), kustomizeOptions),
-        omittedRemotes,
-        resourcePaths,
-      }
     // Without the remote parts, nothing is left to render.
     if (trimmedKustomizations.length > 0 && usedFilesOf(kustomizations).length === 0)
       return { waitForOutput: () => '', omittedRemotes, resourcePaths }
@@ -142,10 +136,24 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       hasPlugins,
       kustomizeOptions,
     }
-    const waitForOutput =
-      trimmedKustomizations.length === 0
-        ? startCopy(copyPlan, fieldsToRender)
-        : startOfflineCopy(copyPlan, fieldsToRender)
+    const start = (): WaitForOutput => {
+      // With nothing to edit, omit or download, the directory is rendered in place.
+      if (!isEdited && kustomizations.every(({ remoteRefs }) => remoteRefs.length === 0))
+        return startKustomize(workspace, directory, resolve(directory), kustomizeOptions)
+      return (trimmedKustomizations.length === 0 ? startCopy : startOfflineCopy)(copyPlan, fieldsToRender)
+    }
+    const readInputs = (): readonly unknown[] => [
+      hashFilesAt(workspace, directory, [...kustomizations.map(({ file }) => file), ...usedFilesOf(kustomizations)]),
+      edits,
+      isGenerated,
+      staysInsideRepository,
+    ]
+    // kubectl resolves `..` from the target of a symbolic link, and so may read other files than those that are listed.
+    const isLinked = ({ file }: Kustomization): boolean =>
+      relative(realpathSync(root), realpathSync(dirname(file))) !== relative(root, dirname(file))
+    const waitForOutput = kustomizations.some((one) => mayReadUnlistedFiles(one) || isLinked(one))
+      ? start()
+      : startCached(workspace, readInputs, start)
     return { waitForOutput, omittedRemotes, resourcePaths }
   }
 
@@ -166,6 +174,16 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     },
   }
 }
+
+/** Reports whether a kustomization has plugins or other fields whose files are not in its `localPaths`. */
+const mayReadUnlistedFiles = ({ fields }: Kustomization): boolean =>
+  Object.keys(fields).some((key) => !knownFields.has(key))
+
+const knownFields = new Set(
+  `apiVersion kind metadata resources bases components crds configurations openapi namespace namePrefix nameSuffix labels
+  commonLabels commonAnnotations images replicas patches patchesStrategicMerge patchesJson6902 replacements vars
+  configMapGenerator secretGenerator generatorOptions helmCharts helmGlobals sortOptions`.split(/\s+/),
+)
 
 /**
  * Returns what is needed to report a file and line for a rendered object. The object is looked up in the resource files
