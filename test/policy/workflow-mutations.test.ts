@@ -1,17 +1,18 @@
 // Mutates a working cluster, and checks the workflow of `init --ci` against `explain`. `pnpm properties` sets
 // KUBEWIRE_SEED, and KUBEWIRE_MUTATIONS is the number of edits per category and seed.
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { groupBy } from '@kubewire/kube-model'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Seeded } from '../differential/seeded.ts'
 import { forSeeds } from './for-seeds.ts'
 import { generateWorkflow, writeFiles } from './workflow/generated-workflow.ts'
+import { kubectlScript, type Layout, layouts, printManifests, withDeployingFiles } from './workflow/layouts.ts'
 import { harmlessMutations, referenceMutations } from './workflow/mutations.ts'
 import { createOracle } from './workflow/oracle.ts'
-import { absentKinds, application, layouts, seededCluster } from './workflow/seeded-cluster.ts'
+import { absentKinds, application, seededCluster } from './workflow/seeded-cluster.ts'
 
 const perCategory = Number(process.env['KUBEWIRE_MUTATIONS'] ?? 2)
 
@@ -25,37 +26,34 @@ function sample(mutations, random: Seeded) {
   )
 }
 
-const printFiles = (objects, paths: readonly (string | undefined)[]): Record<string, string> =>
-  Object.fromEntries(
-    [...groupBy([...objects.keys()], (index) => objects[index] && paths[index])].flatMap(([path, indices]) =>
-      path ? [[path, indices.map((index) => `---\n${JSON.stringify(objects[index])}\n`).join('')]] : [],
-    ),
-  )
-
-/** Returns the files at the time of `init`. One directory is yet to be added, one to be renamed and one to be removed. */
-function earlierFiles(files: Record<string, string>, fileOf, random: Seeded): Record<string, string> {
+/** Returns the manifests at the time of `init`. One directory is yet to be added, one to be renamed and one to be removed. */
+function earlierFiles(files: Record<string, string>, layout: Layout, random: Seeded): Record<string, string> {
   const directories = [...new Set(Object.keys(files).map(dirname))]
   if (directories.length === 1) return files
   const added = random.pick(directories)
   const renamed = random.pick(directories.filter((directory) => directory !== added))
   const kept = Object.entries(files)
     .filter(([path]) => dirname(path) !== added)
-    .map(([path, text]) => [path.replace(`${renamed}/`, `${renamed}-old/`), text])
+    .map(([path, text]) => [path.replace(`${renamed}/`, `${renamed.replace(/(?:\/base)?$/, '-old$&')}/`), text])
   const removed = application(random, 'legacy/forum', 80)
-  return { ...Object.fromEntries(kept), ...printFiles(removed, removed.map(fileOf)) }
+  return { ...Object.fromEntries(kept), ...printManifests(layout, removed, removed.map(layout.fileOf)) }
 }
 
 /** Returns a line for each edit that the workflow judges wrongly. */
-async function findWrongResults(root: string, fileOf, absent, random: Seeded): Promise<readonly string[]> {
+async function findWrongResults(root: string, layout: Layout, absent, random: Seeded): Promise<readonly string[]> {
   const objects = seededCluster(random)
   const isAbsent = ({ kind }): boolean => absent.includes(kind)
-  const paths = objects.map((one) => (isAbsent(one) ? undefined : fileOf(one)))
-  const files = printFiles(objects, paths)
+  const paths = objects.map((one) => (isAbsent(one) ? undefined : layout.fileOf(one)))
+  const files = printManifests(layout, objects, paths)
   const hasHistory = random.chance(0.5)
-  writeFiles(join(root, 'old'), hasHistory ? earlierFiles(files, fileOf, random) : files)
+  const firstFiles = hasHistory ? earlierFiles(files, layout, random) : files
+  writeFiles(join(root, 'old'), withDeployingFiles(layout, firstFiles))
   const workflow = await generateWorkflow(root)
   if (absent.length === 0 && !hasHistory) expect(workflow.commands).toEqual(['lint', 'test', 'diff'])
-  const failure = hasHistory ? await workflow.acceptAndMerge('k8s', files) : undefined
+  const addedSources = Object.keys(files).flatMap((file) => (file in firstFiles ? [] : (layout.sourceOf?.(file) ?? [])))
+  const failure = hasHistory
+    ? await workflow.acceptAndMerge('k8s', withDeployingFiles(layout, files), addedSources)
+    : undefined
   if (failure !== undefined) return [`the workflow fails for accepted directories: ${failure}`]
   const oracle = await createOracle(objects)
   expect(oracle.workingUrls).toEqual(
@@ -69,7 +67,7 @@ async function findWrongResults(root: string, fileOf, absent, random: Seeded): P
   const mutations = [...referenceMutations(objects, random, isAbsent), ...harmless]
   for (const { title, category, index, object } of sample(mutations, random)) {
     const mutated = objects.with(index, object)
-    const failure = await workflow.findFailure(paths[index], printFiles(mutated, paths)[paths[index]] ?? '')
+    const failure = await workflow.findFailure(paths[index], printManifests(layout, mutated, paths)[paths[index]] ?? '')
     if (category === 'harmless') {
       if (failure !== undefined) wrong.push(`${title}: the workflow fails: ${failure}`)
     } else if (failure === undefined) {
@@ -80,15 +78,20 @@ async function findWrongResults(root: string, fileOf, absent, random: Seeded): P
   return wrong
 }
 
-const fileOfByLayout = Object.values(layouts)
+const allLayouts = Object.entries(layouts)
 
-it('the workflow fails if a connection starts or stops reaching, and passes for a harmless edit', () =>
-  forSeeds(async (random, seed) => {
+it('the workflow fails if a connection starts or stops reaching, and passes for a harmless edit', () => {
+  const bin = mkdtempSync(join(tmpdir(), 'kwtest-kubectl-'))
+  onTestFinished(() => rmSync(bin, { recursive: true }))
+  writeFileSync(join(bin, 'kubectl'), kubectlScript, { mode: 0o755 })
+  vi.stubEnv('PATH', `${bin}${delimiter}${process.env['PATH']}`)
+  return forSeeds(async (random, seed) => {
     const root = mkdtempSync(join(tmpdir(), 'kwtest-mutations-'))
-    const [fileOf, absent] = [fileOfByLayout[seed % fileOfByLayout.length], absentKinds[seed % absentKinds.length]]
+    const [[name, layout], absent] = [allLayouts[seed % allLayouts.length], absentKinds[seed % absentKinds.length]]
     try {
-      expect(await findWrongResults(root, fileOf, absent, random)).toEqual([])
+      expect(await findWrongResults(root, layout, absent, random), name).toEqual([])
     } finally {
       rmSync(root, { recursive: true })
     }
-  }, fileOfByLayout.length))
+  }, allLayouts.length)
+})

@@ -50,10 +50,25 @@ export async function generateWorkflow(root: string) {
   }
   return {
     commands: steps.map(([command]) => command),
-    /** Replaces a directory's files, and merges that after `init --accept`. Returns the output of a failing step. */
-    async acceptAndMerge(directory: string, files: Record<string, string>): Promise<string | undefined> {
+    /**
+     * Replaces a directory's files, and merges that after `init --accept`. Returns the output of a failing step.
+     *
+     * @param addedSources - the sources that `diff` must ask for. kubewire.yaml is then written anew.
+     */
+    async acceptAndMerge(
+      directory: string,
+      files: Record<string, string>,
+      addedSources: readonly string[] = [],
+    ): Promise<string | undefined> {
       rmSync(join(after, directory), { recursive: true })
       writeFiles(after, files)
+      if (addedSources.length > 0) {
+        const { code, text } = await kubewire('diff', before, after)
+        const missing = addedSources.find((source) => !new RegExp(`\\{\\w+: ${source}[,}]`).test(text))
+        if (code !== 1 || missing !== undefined) return `diff does not ask to list ${missing}: ${text}`
+        rmSync(join(after, 'kubewire.yaml'))
+        await kubewire('init', after)
+      }
       const { code, text } = await kubewire('init', after, '--accept', before)
       const failure = code === 0 ? await findFailingStep() : text
       rmSync(before, { recursive: true })

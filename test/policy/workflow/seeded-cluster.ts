@@ -1,7 +1,7 @@
-// Generates a working cluster with Ingresses, Gateways, policies and several namespaces, and spreads it over files.
+// Generates a working cluster with Ingresses, Gateways, policies and several namespaces.
 
 import type { Seeded } from '../../differential/seeded.ts'
-import { type Fields, textAt } from '../../releases/fields.ts'
+import type { Fields } from '../../releases/fields.ts'
 
 const gatewayGroup = 'gateway.networking.k8s.io'
 const apiVersions: Record<string, string> = {
@@ -178,17 +178,6 @@ export function seededCluster(random: Seeded): readonly Fields[] {
   ]
   // Mutations edit objects in place, so no two may share a part.
   return JSON.parse(JSON.stringify(objects))
-}
-
-const kindOf = (one: Fields): string => textAt(one, 'kind').toLowerCase()
-const scopeOf = (one: Fields): string => textAt(one, 'metadata.namespace') || 'cluster'
-
-/** The ways to spread a cluster over directories. Each returns the file of an object. */
-export const layouts: Record<string, (one: Fields) => string> = {
-  'by kind': (one) => `k8s/${kindOf(one)}/${scopeOf(one)}.yaml`,
-  'by namespace': (one) => `k8s/${scopeOf(one)}/${textAt(one, 'metadata.name')}.yaml`,
-  'by component': (one) => `k8s/${scopeOf(one)}/${textAt(one, 'metadata.name')}/all.yaml`,
-  'in one directory': (one) => `k8s/${kindOf(one)}.yaml`,
 }
 
 /** The kinds of object that a repository may leave to another. */

@@ -118,8 +118,8 @@ async function initCi(context: InitContext, gitPackage: string | undefined): Pro
   const config = existingConfig ?? proposal
   const rendered = renderWithAdvice(config, context)
   // A proposed environment that does not render would fail every run of the workflow, so it is written commented out.
-  const isCommentedOut = ({ input }: RenderedEnvironment): boolean =>
-    existingConfig === undefined && input === undefined
+  const isCommentedOut = ({ input, needsDownloads }: RenderedEnvironment): boolean =>
+    existingConfig === undefined && input === undefined && !(needsDownloads && allowsDownloads(config, context))
   const commentedOut = rendered.filter(isCommentedOut).map(({ environment }) => environment)
   const active = rendered.filter((result) => !isCommentedOut(result))
   if (active.length === 0)
@@ -171,11 +171,12 @@ function renderWithAdvice(config: RepositoryConfig, context: InitContext): reado
   const { output, directory, render } = context
   const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
   if (rendered.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
+  const downloads = allowsDownloads(config, context)
   const inputs = rendered.flatMap(({ input }) => input ?? [])
   writeStderrLines(output, [
-    ...rendered.flatMap(({ lines }) => lines),
+    ...rendered.flatMap(({ lines, needsDownloads }) => (needsDownloads && downloads ? [] : lines)),
     ...adviceOnDiffCoverage(config, inputs),
-    ...(allowsDownloads(config, context) ? [] : adviceOnDownloads(inputs)),
+    ...(downloads ? [] : adviceOnDownloads(inputs)),
   ])
   return rendered
 }

@@ -1,8 +1,9 @@
-// Says which directories an existing kubewire.yaml should list, so that new applications are read.
+// Says which sources an existing kubewire.yaml should list, so that new applications are read.
 
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import { titledListLines } from '@kubewire/analysis/internal'
 import {
+  createFileIndex,
   type Environment,
   environmentsOf,
   isInside,
@@ -10,6 +11,8 @@ import {
   proposeEnvironments,
   type RepositoryConfig,
 } from '@kubewire/manifests/internal'
+import { stringify } from 'yaml'
+import { InputError } from '../exit-code.ts'
 
 type Source = Environment['sources'][number]
 
@@ -29,19 +32,43 @@ export function adviceOnParents(declared: readonly Environment[], proposed: read
   })
 }
 
-/** Advises on added files that no environment reads. `ids` are their paths from the repository root. */
+/** Returns sources on one line, as kubewire.yaml would list them. */
+export const printSources = (sources: readonly Source[]): string =>
+  stringify(sources, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trim()
+
+/** Warns that `init --accept` leaves added files unread. `ids` are their paths from the repository root. */
+export const warningOnUnreadAdditions = (ids: readonly string[]): readonly string[] =>
+  titledListLines('accepting does not add these directories to kubewire.yaml, so they get no tests', [
+    ...new Set(ids.map(dirname)),
+  ])
+
+/** Says what to list for added files that no environment reads. `ids` are their paths from the repository root. */
 export function adviceOnUnreadAdditions(config: RepositoryConfig, ids: readonly string[]): readonly string[] {
   if (ids.length === 0) return []
-  const proposed = Object.values(proposeEnvironments(config.directory, undefined, config.settings.exclude))
-    .flatMap(({ sources }) => sources)
-    .filter((source) =>
-      ids.some((id) => isInside(join(config.root, id), resolve(config.directory, pathOfSource(source)))),
-    )
-  const title = 'accepting does not add these directories to kubewire.yaml, so they get no tests'
-  const advice = adviceOnParents(environmentsOf(config), proposed)
-  const paths = [...new Set(proposed.map(pathOfSource))]
-  return [
-    ...titledListLines(title, [...new Set(ids.map(dirname))]),
-    ...(advice.length > 0 ? advice : titledListLines('init would list', paths)),
-  ]
+  const declared = environmentsOf(config)
+  const index = createFileIndex(config)
+  const readsAddition = (source: Source): boolean => {
+    const files = index.findInputFiles({ name: '', config, sources: [source] })
+    return ids.some((id) => files.has(join(config.root, id)))
+  }
+  const lists = ({ sources }: Pick<Environment, 'sources'>, source: Source): boolean =>
+    sources.some((other) => pathOfSource(other) === pathOfSource(source) && `${other.values}` === `${source.values}`)
+  return tryProposing(config).flatMap(({ sources }) => {
+    const added = sources.filter((source) => !declared.some((one) => lists(one, source)) && readsAddition(source))
+    const parents = adviceOnParents(declared, added)
+    if (added.length === 0 || parents.length > 0) return parents
+    const [own, ...others] = declared.filter((one) => sources.some((source) => lists(one, source)))
+    const target = own === undefined || others.length > 0 ? 'an environment' : `the environment ${own.name}`
+    return `so that the new files are checked, add these sources to ${target} in kubewire.yaml: ${printSources(added)}`
+  })
+}
+
+/** A file that no environment reads may be unreadable, which must not fail a comparison. */
+function tryProposing({ directory, settings }: RepositoryConfig): readonly Pick<Environment, 'sources'>[] {
+  try {
+    return Object.values(proposeEnvironments(directory, undefined, settings.exclude))
+  } catch (error) {
+    if (error instanceof InputError) return []
+    throw error
+  }
 }

@@ -43,7 +43,7 @@ import {
 import type { DiffSide } from './git-revision.ts'
 import { findMaskedChanges } from './masked-changes.ts'
 import { isScenarioText, withoutScenarioFiles } from './own-tests.ts'
-import { adviceOnUnreadAdditions } from './parent-advice.ts'
+import { adviceOnUnreadAdditions, warningOnUnreadAdditions } from './parent-advice.ts'
 import { environmentLoadOptions } from './read-input.ts'
 import { findUncomparedChanges, type SideFiles, type UncomparedChanges } from './unread-changes.ts'
 
@@ -74,20 +74,16 @@ export async function readEnvironments(
   } = await renderPairs(sides, values, unstableFields, output)
   // This must follow `renderPairs`, which records in `sides` the templates and files that it read.
   const unrendered = findUnrenderedChanges(sides, values)
-  if (values.rewritesAcceptedFile) {
-    const isNew = (id: string): boolean => sides[0].fileIndex.fileHashOf(id) === undefined
-    const added = (unrendered.edits ?? [])
-      .filter(({ name, path }) => path === '' && isNew(name))
-      .map(({ name }) => name)
-    const templates = new Set(sides[1].templates.map(({ id }) => id))
-    writeStderrLines(
-      output,
-      adviceOnUnreadAdditions(
-        newSide.config,
-        added.filter((id) => !templates.has(id)),
-      ),
+  const templates = new Set(sides[1].templates.map(({ id }) => id))
+  const unreadAdditions = (unrendered.edits ?? [])
+    .filter(
+      ({ name, path }) => path === '' && !templates.has(name) && sides[0].fileIndex.fileHashOf(name) === undefined,
     )
-  }
+    .map(({ name }) => name)
+  writeStderrLines(output, [
+    ...(values.rewritesAcceptedFile ? warningOnUnreadAdditions(unreadAdditions) : []),
+    ...adviceOnUnreadAdditions(sides[1].config, unreadAdditions),
+  ])
   // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
   // environment.
   const masked =

@@ -46,8 +46,11 @@ export async function planCiFiles(
 ): Promise<{ readonly files: readonly StarterFile[]; readonly notes: readonly string[] }> {
   const { files: planned, notes } = await planTests(config, renderedEnvironments)
   const tests = planned.flatMap(toStarterFiles)
+  // `lint` downloads nothing, so it would fail for an environment that only `diff` can render.
+  const linted = renderedEnvironments.filter(({ needsDownloads }) => !(needsDownloads && allowsDownloads))
   const steps = {
-    hasLint: passesLint(config, renderedEnvironments),
+    hasLint: linted.length > 0 && passesLint(config, linted),
+    ...(linted.length < renderedEnvironments.length && { lintedNames: linted.map((one) => one.environment.name) }),
     hasTests: tests.length > 0 || hasTests(config),
     allowsDownloads,
   }

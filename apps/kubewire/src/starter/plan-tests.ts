@@ -20,6 +20,8 @@ import { type GeneratedAssertions, type UpdatedTests, updateTests } from './gene
 export interface RenderedEnvironment {
   readonly environment: Environment
   readonly input?: Input
+  /** Whether it failed only because the dependencies of a chart were not downloaded. */
+  readonly needsDownloads?: boolean
 }
 
 /** The planned update of one scenario file. */
@@ -58,8 +60,12 @@ export async function planTests(
   const environmentOf = (file: string): string => file.slice(0, -'.yaml'.length).replaceAll('%2F', '/')
   const files: PlannedScenarioFile[] = []
   const notes: string[] = []
-  for (const { environment, input } of renderedEnvironments) {
+  for (const { environment, input, needsDownloads } of renderedEnvironments) {
     const { name } = environment
+    if (needsDownloads) {
+      notes.push(`environment ${name} gets no tests, since they do not download the dependencies of its chart`)
+      continue
+    }
     if (!isReadable(input)) {
       notes.push(
         `environment ${name} gets no tests, since a part of it cannot be read; kubewire lint --env ${name} names it`,

@@ -8,6 +8,7 @@ import { titledListLines } from '@kubewire/analysis/internal'
 import {
   type Environment,
   environmentsOf,
+  findChartWithoutDependencies,
   isInside,
   loadEnvironment,
   type ProjectSettings,
@@ -19,7 +20,7 @@ import {
   requireRenderedEnvironment,
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
-import { adviceOnParents } from '../input/parent-advice.ts'
+import { adviceOnParents, printSources } from '../input/parent-advice.ts'
 import type { Output } from '../output/output.ts'
 import {
   adviceOnArtifacts,
@@ -133,25 +134,35 @@ export function describeConfigGaps(
   ]
 }
 
-/** Names the declared environments whose sources the proposal has in one environment, or in one directory. */
+/**
+ * Names the declared environments whose sources the proposal has in one environment, in one directory, or in their own
+ * namespaces.
+ */
 export function describeEnvironmentsToJoin(
   declared: readonly Environment[],
   proposal: RepositoryConfig,
 ): readonly string[] {
-  const absolute = (source: Environment['sources'][number]): string => resolve(proposal.directory, pathOfSource(source))
-  const lines = environmentsOf(proposal).flatMap(({ sources }) => {
+  type Source = Environment['sources'][number]
+  const absolute = (source: Source): string => resolve(proposal.directory, pathOfSource(source))
+  const reads = (own: Source, source: Source): boolean =>
+    own.chart === undefined && source.chart === undefined
+      ? isInside(absolute(source), absolute(own))
+      : absolute(source) === absolute(own) && source.namespace !== undefined
+  const namesOf = (environments: readonly Environment[]): string => environments.map(({ name }) => name).join(', ')
+  const lines = environmentsOf(proposal).flatMap(({ name, sources }) => {
     const readersOfEach = sources
-      .filter((source) => source.chart === undefined && source.kustomization === undefined)
-      .map((source) =>
-        declared.filter((one) =>
-          one.sources.some((own) => own.chart === undefined && isInside(absolute(source), absolute(own))),
-        ),
-      )
+      .map((source) => declared.filter((one) => one.sources.some((own) => reads(own, source))))
       .filter(({ length }) => length > 0)
     const readers = [...new Set(readersOfEach.flat())]
-    if (readers.length === 0 || readers.some((one) => readersOfEach.every((ofSource) => ofSource.includes(one))))
-      return []
-    return `join the environments ${readers.map(({ name }) => name).join(', ')}, since they refer to each other's objects`
+    const wouldWrite = `init would write ${name}: {sources: ${printSources(sources)}}`
+    if (readers.length > 0 && !readers.some((one) => readersOfEach.every((ofSource) => ofSource.includes(one))))
+      return `join the environments ${namesOf(readers)}, since they are deployed together; ${wouldWrite}`
+    const generated = sources.filter(({ namespace }) => namespace !== undefined)
+    const withoutNamespace = readers.filter((one) =>
+      one.sources.some((own) => !(own.namespace ?? one.namespace) && generated.some((source) => reads(own, source))),
+    )
+    if (withoutNamespace.length === 0) return []
+    return `an ApplicationSet gives each directory of ${namesOf(withoutNamespace)} its own namespace; ${wouldWrite}`
   })
   const proposed = environmentsOf(proposal).flatMap(({ sources }) => sources)
   return [...new Set(lines), ...adviceOnParents(declared, proposed)]
@@ -165,9 +176,12 @@ export function tryRendering(
   environment: Environment,
   render: RenderEnvironment,
 ): RenderedEnvironment & { readonly lines: readonly string[] } {
+  let needsDownloads = false
   try {
+    const rendered = render(environment)
+    needsDownloads = findChartWithoutDependencies(rendered) !== undefined
     // `requireRenderedEnvironment` throws if the result is incomplete, such as when a chart could not be rendered.
-    const input = requireRenderedEnvironment(environment, render(environment))
+    const input = requireRenderedEnvironment(environment, rendered)
     const { objects, skipped = [] } = input
     // A file that is not a manifest had nothing to render, so it is not counted.
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
@@ -180,6 +194,7 @@ export function tryRendering(
     if (error instanceof InputError)
       return {
         environment,
+        needsDownloads,
         lines: [`needs an edit: ${error.message}`, ...adviceOnFailedKustomization(environment, error)],
       }
     throw error

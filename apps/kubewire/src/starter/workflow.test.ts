@@ -9,7 +9,7 @@ it.each([`https://git.test/a/kubewire.git#${commit}`, `ssh://git@git.test/kubewi
   'installs from %s',
   (source) => {
     expect(printWorkflow(config, steps, parseInstallSource(source))).toContain(
-      `npm install --prefix "$RUNNER_TEMP/kubewire" "git+${source}"`,
+      `npm install --allow-git=root --prefix "$RUNNER_TEMP/kubewire" "git+${source}"`,
     )
   },
 )

@@ -21,6 +21,8 @@ export interface WorkflowSteps {
    * failing.
    */
   readonly hasLint: boolean
+  /** The environments to lint, if not all. */
+  readonly lintedNames?: readonly string[]
   /** Whether to run `kubewire test` on the directory `kubewire-tests`. */
   readonly hasTests: boolean
   /** Whether `kubewire diff` downloads remote charts and bases. */
@@ -45,15 +47,16 @@ export function parseInstallSource(source: string): string {
 
 function workflowCommandsOf(
   { settings }: RepositoryConfig,
-  { hasLint, hasTests, allowsDownloads }: WorkflowSteps,
+  { hasLint, lintedNames, hasTests, allowsDownloads }: WorkflowSteps,
 ): readonly string[] {
   // `--accepted` names a file of intended changes, which do not fail the diff. It is not needed if the project's
   // configuration (kubewire.yaml) already names that file.
   const accepted = settings.diff?.accepted === undefined ? ` --accepted ${defaultAcceptedFile}` : ''
   const downloads = allowsDownloads ? ' --allow-downloads' : ''
+  const lintFlags = lintedNames?.map((name) => ` --env ${name}`) ?? ['']
   return [
     // Notes stay in the log. As annotations, they would appear on every pull request.
-    ...(hasLint ? [`lint -o github | sed 's/^::notice/note/'`] : []),
+    ...(hasLint ? lintFlags.map((flags) => `lint${flags} -o github | sed 's/^::notice/note/'`) : []),
     ...(hasTests ? ['test kubewire-tests'] : []),
     // For a pull request, GitHub checks out a merge commit, whose first parent is the target branch. A merge queue
     // may rebase instead, so there the event names the base.
@@ -72,7 +75,7 @@ export function printWorkflow(config: RepositoryConfig, steps: WorkflowSteps, gi
   const subdirectory = relative(root, directory)
   const workingDirectory = subdirectory && `        working-directory: ${JSON.stringify(subdirectory)}\n`
   const program = gitPackage ? 'kubewire' : `node ${relative(directory, join(root, vendoredKubewirePath, 'main.js'))}`
-  const install = `      - run: npm install --prefix "$RUNNER_TEMP/kubewire" "${gitPackage}" && echo "$RUNNER_TEMP/kubewire/node_modules/.bin" >> "$GITHUB_PATH"\n`
+  const install = `      - run: npm install --allow-git=root --prefix "$RUNNER_TEMP/kubewire" "${gitPackage}" && echo "$RUNNER_TEMP/kubewire/node_modules/.bin" >> "$GITHUB_PATH"\n`
   // `!cancelled()` runs each step even if an earlier one has failed.
   const runSteps = workflowCommandsOf(config, steps).map(
     (command) => `      - run: ${program} ${command}\n${workingDirectory}        if: \${{ !cancelled() }}\n`,

@@ -17,18 +17,21 @@ export interface PlainSource {
 type Group = readonly PlainSource[]
 
 /** Returns the groups. A source is in several if its siblings define one object differently. */
-export function joinSiblings(sources: readonly PlainSource[], depth = 0): readonly Group[] {
+export function joinSiblings<Source extends PlainSource>(
+  sources: readonly Source[],
+  depth = 0,
+): readonly (readonly Source[])[] {
   if (sources.length <= 1) return sources.map((source) => [source])
   const segmentOf = ({ source }: PlainSource): string | undefined => pathOfSource(source).split('/')[depth]
   const groups = [...groupBy(sources, segmentOf)].flatMap(([segment, below]) =>
     segment === undefined ? below.map((source) => [source]) : joinSiblings(below, depth + 1),
   )
   const graph = buildGraph(groups)
-  const joinedByGroup = new Map<Group, Group>()
+  const joinedByGroup = new Map<Group, readonly Source[]>()
   for (const start of groups) {
     if (joinedByGroup.has(start)) continue
     const members = deployedWith(start, graph)
-    const sourcesOfAll = [...new Set([...members].flat())]
+    const sourcesOfAll = [...new Set(groups.filter((group) => members.has(group)).flat())]
     // Without a conflict, every member gives the same result.
     for (const member of graph.conflicts.get(start)?.size ? [start] : members)
       if (!joinedByGroup.has(member)) joinedByGroup.set(member, sourcesOfAll)
@@ -36,7 +39,7 @@ export function joinSiblings(sources: readonly PlainSource[], depth = 0): readon
   const joined = [...new Set(groups.map((group) => joinedByGroup.get(group) ?? group))]
   const sets = joined.map((group) => new Set(group))
   // Of equal groups, the first stays.
-  const isRedundant = (group: Group, index: number): boolean =>
+  const isRedundant = (group: readonly Source[], index: number): boolean =>
     sets.some((other, at) => (other.size > group.length || at < index) && group.every((one) => other.has(one)))
   return joined.filter((group, index) => !isRedundant(group, index))
 }

@@ -4,6 +4,7 @@
 import { compareText } from '@kubewire/kube-model'
 import { pathOfSource } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
+import { findStage, isStageName } from './directory-names.ts'
 
 type Sources = readonly EnvironmentSource[]
 
@@ -18,13 +19,21 @@ export function buildNamedEnvironments(groups: readonly Sources[]): ProjectSetti
   return Object.fromEntries(entries.sort(([a], [b]) => compareText(a, b)))
 }
 
-/** The path of a chart's group is that of the chart. Otherwise it is what the sources of no other group have in common. */
+/**
+ * The path of a chart with its values is that of the chart. Otherwise it is what the sources of no other group have in
+ * common: their start and, for applications, their stage or last segment.
+ */
 function namePartsOfGroup(sources: Sources, groups: readonly Sources[]): readonly string[] {
   const own = sources.filter((source) => groups.every((other) => other === sources || !other.includes(source)))
-  const named = sources[0]?.chart === undefined ? own : sources.slice(0, 1)
+  const named = sources[0]?.values === undefined ? own : sources.slice(0, 1)
   const [first = [], ...others] = (named.length > 0 ? named : sources).map(namePartsOf)
   const end = first.findIndex((part, index) => others.some((parts) => parts[index] !== part))
-  return end < 0 ? first : first.slice(0, end)
+  if (end < 0) return first
+  const areApplications = named.every(({ kustomization, namespace }) => (kustomization ?? namespace) !== undefined)
+  const endOf = (parts: readonly string[]): string | undefined =>
+    parts.slice(end + 1).findLast(isStageName) ?? findStage(parts.slice(end)) ?? parts.at(-1)
+  const sharesEnd = areApplications && others.every((parts) => endOf(parts) === endOf(first))
+  return [...first.slice(0, end), ...(sharesEnd ? [endOf(first) ?? ''] : [])]
 }
 
 /** Splits a source's path into words for its name: `charts/web/values-prod.yaml` gives `charts`, `web` and `prod`. */

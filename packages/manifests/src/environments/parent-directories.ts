@@ -7,6 +7,7 @@ import { isUnreadableInput } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import { listFilesAt } from '../read-file.ts'
 import { hasUrlOfSeveralDirectories } from './claimed-urls.ts'
+import { collectionName, isStageName } from './directory-names.ts'
 
 /** What a repository has. All paths are absolute. */
 export interface ParentSearch {
@@ -23,11 +24,6 @@ export interface ParentSearch {
   readonly render: (directory: string) => Input | undefined
 }
 
-/** Such as `prod` or `web-staging`. The words of the second list also start names such as `local-path-provisioner`. */
-const environmentName =
-  /(?:^|[-_.])(?:dev|development|qa|uat|stg|staging|preprod|prd|prod|production)\d*(?:$|[-_.])|^(?:develop|test|testing|stage|local|demo|sandbox|preview|live)\d*$/i
-/** A directory whose subdirectories are alternatives, whatever their names. */
-const collectionName = /^(?:envs?|environments|clusters|regions|stages|overlays|examples|samples)$/i
 /** The files that may lie between the directories of manifests. */
 const documentationOrScript = /\.(?:md|txt|sh)$|^\.[^.]+$|^(?:Makefile|OWNERS|LICENSE)$/
 
@@ -52,7 +48,7 @@ function isListable(search: ParentSearch, directory: string, paths: readonly str
     const parents = relative(directory, file).split('/').slice(0, -1)
     const ownPaths = [file, ...parents.map((_, index) => join(directory, ...parents.slice(0, index + 1)))]
     if (ownPaths.some((path) => listed.has(path))) {
-      if (parents.some((name) => environmentName.test(name) || collectionName.test(name))) return false
+      if (parents.some((name) => isStageName(name) || collectionName.test(name))) return false
       if (parents[0] !== undefined) subdirectories.add(parents[0])
     } else if (parents.length > 0 && !documentationOrScript.test(basename(file))) return false
   }

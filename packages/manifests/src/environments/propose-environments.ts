@@ -5,8 +5,9 @@
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isFailingProblem, isUnreadableInput } from '@kubewire/analysis/internal'
-import { compareText, groupBy } from '@kubewire/kube-model'
+import { groupBy } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
+import { type GeneratedDirectory, readApplicationSets } from '../gitops/application-sets.ts'
 import type { Release } from '../gitops/release.ts'
 import { fluxOrArgoPattern, parseReleases } from '../gitops/releases.ts'
 import { findExtraValuesFiles, guessChartOfValuesFile, readChartValueKeys } from '../helm/values-files.ts'
@@ -17,14 +18,15 @@ import {
   readKustomization,
   repositoryRoot,
 } from '../kustomizations.ts'
-import { isChart, readFileText } from '../read-file.ts'
+import { isChart, isDirectory, readFileText } from '../read-file.ts'
 import { type ManifestTree, resolveReleaseSource } from '../repository/repository.ts'
 import { scanDirectory } from '../repository/scan-directory.ts'
 import { declaredPaths, type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { createFileIndex } from './environment-files.ts'
 import { findArtifactDirectories } from './flux-artifacts.ts'
-import { joinSiblings } from './join-siblings.ts'
+import { groupSources } from './group-sources.ts'
+import { joinApplications } from './join-applications.ts'
 import { buildExclusionFilter, loadEnvironment, requireRenderedEnvironment } from './load-environment.ts'
 import { buildNamedEnvironments } from './name-environments.ts'
 import { findParentDirectories } from './parent-directories.ts'
@@ -59,8 +61,8 @@ function kindsIn({ text, name }: ManifestFile): readonly string[] {
 }
 
 /**
- * Proposes one environment for each Flux cluster, kustomize overlay and group of plain manifests, and for each chart with
- * its defaults or with one of its values files.
+ * Proposes one environment for each Flux cluster, stage of kustomize overlays, ApplicationSet and group of plain
+ * manifests, and for each chart with its defaults or with one of its values files.
  *
  * @param excluded - the `exclude` patterns of an existing kubewire.yaml
  */
@@ -81,14 +83,26 @@ export function proposeEnvironments(
     (file) => kindsIn(file).length > 0 && !basename(file.name).startsWith('kustomization.'),
   )
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
+  const absolutePathOf = (source: EnvironmentSource): string => resolve(directory, pathOfSource(source))
+  const findGenerated = readApplicationSets(tree.files, root)
+  const generatedAt = (path: string): GeneratedDirectory | undefined =>
+    findGenerated(relative(root, isDirectory(path) ? path : dirname(path)))
+  const withNamespace = (source: EnvironmentSource): EnvironmentSource => {
+    const namespace = generatedAt(absolutePathOf(source))?.namespace
+    return namespace === undefined ? source : { ...source, namespace }
+  }
+  const generatedPaths = [...new Set(manifests.flatMap(({ name }) => generatedAt(name)?.path ?? []))].map((path) =>
+    join(root, path),
+  )
   // First the directories that Flux or Argo CD starts from, such as `clusters/prod`, which are always kept.
   for (const path of findBootstrapDirectories(root, manifests, kustomizations))
     selection.add({ source: { directory: relativePath(path) }, definingFiles: [] })
 
   // Then kustomizations and manifests, those with the most files first. They may include smaller ones, which then need
   // not be rendered.
-  const candidates = findTopLevelCandidates(tree, manifests, kustomizations).map((candidate) => ({
+  const candidates = findTopLevelCandidates(tree, manifests, kustomizations, generatedPaths).map((candidate) => ({
     ...candidate,
+    source: withNamespace(candidate.source),
     fileCount: index.findInputFiles(environmentOf(candidate.source)).size,
   }))
   for (const candidate of candidates.sort((a, b) => b.fileCount - a.fileCount)) selection.add(candidate)
@@ -104,7 +118,7 @@ export function proposeEnvironments(
     .flatMap((input) => findArtifactDirectories(input, root))
   const isArtifact = (path: string): boolean => artifactDirectories.some((one) => isInside(resolve(path), one))
   const chosen = selection.chosen.map((one) =>
-    isArtifact(join(directory, pathOfSource(one.source))) ? { ...one, isPlain: false } : one,
+    isArtifact(absolutePathOf(one.source)) ? { ...one, isPlain: false } : { ...one, source: withNamespace(one.source) },
   )
   const unreadManifests = manifests.filter(({ name }) => !selection.hasRead(name) && !isArtifact(name))
   // A source with an unreadable file refers to nothing, because it would leave its whole group without tests.
@@ -112,8 +126,7 @@ export function proposeEnvironments(
     const input = tryRendering(environmentOf(source), render)
     return input === undefined || input.problems.some(isUnreadableInput) ? [] : input.objects
   }
-  const supporting = findSupportingSources(tree, unreadManifests, chosen)
-  const absolutePathOf = (source: EnvironmentSource): string => resolve(directory, pathOfSource(source))
+  const supporting = findSupportingSources(tree, unreadManifests, chosen).map(withNamespace)
   const plainPaths = [...chosen.flatMap(({ source, isPlain }) => (isPlain ? source : [])), ...supporting].map(
     absolutePathOf,
   )
@@ -122,6 +135,7 @@ export function proposeEnvironments(
     root,
     plainPaths,
     otherPaths: [
+      ...generatedPaths,
       ...[...tree.kustomizations, ...tree.charts].map((path) => resolve(path)),
       ...chosen
         .flatMap(({ source, isPlain }) => (isPlain ? [] : declaredPaths(environmentOf(source))))
@@ -138,12 +152,21 @@ export function proposeEnvironments(
     definingFiles: [],
     isPlain: chosen.some(({ source }) => isInside(absolutePathOf(source), path)),
   }))
+  const applications = [...chosen.map(({ source }) => source), ...supporting].flatMap((source) => {
+    const path = absolutePathOf(source)
+    const generated = generatedAt(path)
+    const mayJoin = source.kustomization !== undefined || (generated !== undefined && source.values === undefined)
+    const input = mayJoin && !isArtifact(path) ? renderWhole(environmentOf(source), render) : undefined
+    if (input === undefined || input.problems.some(isUnreadableInput)) return []
+    return { source, segments: relative(root, path).split('/'), objects: input.objects, generated }
+  })
   const groups = groupSources(
     [...chosen.filter(({ source }) => isOutsideParents(source)), ...parentCandidates.filter(({ isPlain }) => isPlain)],
     [
       ...supporting.filter(isOutsideParents),
       ...parentCandidates.flatMap(({ source, isPlain }) => (isPlain ? [] : source)),
     ],
+    joinApplications(applications).map((group) => group.map(({ source }) => source)),
     objectsOf,
   )
   return buildNamedEnvironments(groups)
@@ -154,29 +177,6 @@ function createOutsideTest(paths: readonly string[]): (path: string) => boolean 
   const all = new Set(paths)
   const isOutside = (path: string): boolean => !all.has(path) && (path === dirname(path) || isOutside(dirname(path)))
   return isOutside
-}
-
-/** Returns the sources of each environment. A supporting source is proposed only with another. */
-function groupSources(
-  chosen: readonly SourceCandidate[],
-  supporting: readonly EnvironmentSource[],
-  objectsOf: (source: EnvironmentSource) => Input['objects'],
-): readonly (readonly EnvironmentSource[])[] {
-  const sources = chosen.map(({ source }) => source)
-  // A directory of manifests that contains a chart's values.yaml is deployed with that chart.
-  const companionsOf = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
-    sources.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
-  const companions = sources.flatMap(companionsOf)
-  const independent = chosen.filter(({ source }) => !companions.includes(source))
-  const plain = independent.filter(({ isPlain }) => isPlain).map(({ source }) => source)
-  const joinable = plain.length === 0 ? [] : [...plain, ...supporting]
-  const joined = joinSiblings(joinable.map((source) => ({ source, objects: objectsOf(source) })))
-    .map((group) => group.map(({ source }) => source).sort((a, b) => compareText(pathOfSource(a), pathOfSource(b))))
-    .filter((group) => group.some((source) => plain.includes(source)))
-  return [
-    ...independent.filter(({ isPlain }) => !isPlain).map(({ source }) => [source, ...companionsOf(source)]),
-    ...joined,
-  ]
 }
 
 /** Returns sources for the plain manifests that make no environment by themselves, such as Namespaces and grants. */
@@ -301,6 +301,7 @@ function findTopLevelCandidates(
   tree: ManifestTree,
   manifests: readonly ManifestFile[],
   kustomizations: readonly Kustomization[],
+  generatedPaths: readonly string[],
 ): readonly SourceCandidate[] {
   const relativePath = (path: string): string => relative(tree.directory, path) || '.'
   const included = new Set(kustomizations.flatMap(({ localPaths }) => localPaths))
@@ -316,9 +317,11 @@ function findTopLevelCandidates(
   const releaseFiles = manifests.filter(({ text }) => fluxOrArgoPattern.test(text))
   const arePlainBelow = (path: string): boolean => !releaseFiles.some(({ name }) => isInside(name, path))
   const manifestCandidates = [...byDirectory].flatMap(([path, files]): readonly SourceCandidate[] =>
-    // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
-    // below it.
-    [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
+    // A directory source includes its subdirectories, so list the files individually if a chart, a kustomization or a
+    // directory with its own namespace is below it.
+    [...tree.kustomizations, ...tree.charts, ...generatedPaths.map((one) => dirname(one))].some((one) =>
+      isInside(one, path),
+    )
       ? files.map(({ name }) => ({
           definingFiles: [name],
           source: { file: relativePath(name) },
@@ -361,14 +364,14 @@ function pathsReadBy(environment: Environment, render: (environment: Environment
   return new Set(tryRendering(environment, render)?.readPaths?.map((path) => resolve(environment.config.root, path)))
 }
 
+/** Also returns undefined if a chart lacks a dependency, or if there are no objects. */
+function renderWhole(environment: Environment, render: (environment: Environment) => Input): Input | undefined {
+  return tryRendering(environment, (one) => requireRenderedEnvironment(one, render(one)))
+}
+
 /** Reports whether an environment renders objects that the API server would accept. */
 function isDeployable(environment: Environment, render: (environment: Environment) => Input): boolean {
-  try {
-    return !requireRenderedEnvironment(environment, render(environment)).problems.some(isFailingProblem)
-  } catch (error) {
-    if (error instanceof InputError) return false
-    throw error
-  }
+  return renderWhole(environment, render)?.problems.some(isFailingProblem) === false
 }
 
 /** Reports whether a file below `chart` belongs to another chart that is nested in it. */

@@ -1,0 +1,35 @@
+// Guesses from the names of directories whether they are alternatives, such as stages and clusters.
+
+/** Such as `prod` or `web-staging`. */
+const stageWord = /(?:^|[-_.])((?:dev|development|qa|uat|stg|staging|preprod|prd|prod|production)\d*)(?:$|[-_.])/i
+/** These words also start names such as `local-path-provisioner`, so they count only as a whole name. */
+const ambiguousStageName = /^(?:develop|test|testing|stage|local|demo|sandbox|preview|live)\d*$/i
+
+/** A directory whose subdirectories are alternatives, whatever their names. */
+export const collectionName: RegExp = /^(?:envs?|environments|clusters|regions|stages|overlays|examples|samples)$/i
+
+export const isStageName = (name: string): boolean => stageWord.test(name) || ambiguousStageName.test(name)
+
+/** Returns the stage that a path names least ambiguously: `prod` for `apps/dev-portal/prod` and `envs/prod/demo`. */
+export function findStage(segments: readonly string[]): string | undefined {
+  const words = segments.map((segment) => stageWord.exec(segment)?.[1])
+  return (
+    segments.findLast((segment, index) => segment === words[index]) ??
+    words.findLast(Boolean) ??
+    segments.findLast((segment) => ambiguousStageName.test(segment))
+  )
+}
+
+const direction = '(?:north|south|east|west|central){1,2}'
+const region = 'eu|us|uk|ap|ca|sa|cn|emea|apac|europe|asia|america|australia'
+/** The words in the names of clusters: platforms, regions and roles. */
+const clusterWord = new RegExp(
+  `^(?:cluster|k8s|k3s|k3d|kind|minikube|eks|gke|aks|aws|gcp|azure|onprem|dc|region|zone|(?:${direction})?(?:${region})|${direction}|hub|spoke|mgmt|management|workload|primary|secondary|dr|blue|green)\\d*$`,
+)
+
+/** True for `cluster-a`, `eu-west-1` and `prod-eks`, but not for `cluster-issuer` or `redis-cluster`. */
+export function isClusterName(name: string): boolean {
+  const words = name.toLowerCase().split(/[-_.]/)
+  const isSuffix = (word: string): boolean => /^\d*[a-z]?$/.test(word) || isStageName(word)
+  return words.some((word) => clusterWord.test(word)) && words.every((word) => clusterWord.test(word) || isSuffix(word))
+}

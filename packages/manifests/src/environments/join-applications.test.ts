@@ -1,0 +1,140 @@
+import { describe, expect, it } from 'vitest'
+import { chartFiles, object, service } from '../fixtures/objects.ts'
+import { withTempRepository } from '../fixtures/repository.ts'
+import { isInstalled } from '../workspace.ts'
+import { pathOfSource } from './config.ts'
+import { proposeEnvironments } from './propose-environments.ts'
+
+const hasRenderers = ['helm', 'kubectl'].every(isInstalled)
+
+/** Returns the sources of each environment, as `PATH` or `PATH@NAMESPACE`. */
+const propose = (files) =>
+  withTempRepository(files, (root) =>
+    Object.fromEntries(
+      Object.entries(proposeEnvironments(root)).map(([name, { sources }]) => [
+        name,
+        sources.map((one) => [pathOfSource(one), one.namespace].filter(Boolean).join('@')).join(' '),
+      ]),
+    ),
+  )
+const ownService = (path) => service(path.toLowerCase().replaceAll(/\W|_/g, '-'))
+const overlay = (path, ...objects) => ({
+  [`${path}/kustomization.yaml`]: 'resources: [all.yaml]',
+  [`${path}/all.yaml`]: [ownService(path), ...objects],
+})
+const overlays = (paths) => Object.assign({}, ...paths.split(' ').map((path) => overlay(path)))
+const plain = (paths) => Object.fromEntries(paths.split(' ').map((path) => [`${path}/all.yaml`, ownService(path)]))
+
+describe.runIf(hasRenderers)('overlays', () => {
+  it.each([
+    { dev: 'apps/a/overlays/dev apps/b/overlays/dev', prod: 'apps/a/overlays/prod apps/dev-portal/overlays/prod' },
+    {
+      dev: 'envs/dev/a envs/dev/b',
+      prod: 'envs/prod/a envs/prod/cluster-issuer envs/prod/demo envs/prod/redis-cluster',
+    },
+    { home: 'a/home aws/home' },
+    { prod: 'k8s/a-prod k8s/b-prod', 'a-dev': 'k8s/a-dev' },
+    { 'cluster-a': 'x/cluster-a y/cluster-a', 'cluster-b': 'x/cluster-b y/cluster-b' },
+  ])('are joined by stage as %j', (expected) => {
+    expect(propose(overlays(Object.values(expected).join(' ')))).toEqual(expected)
+  })
+
+  it.each([
+    'dev/app prod/app',
+    'live/dev/app live/prod/app',
+    'clusters/one/apps clusters/two/apps',
+    'prod/eu-west-1 prod/us-east-1',
+    'cluster-a/app cluster-b/app',
+    'overlays/prod-acme overlays/prod-globex',
+    'apps/a apps/b',
+  ])('%s stay apart', (paths) => {
+    expect(Object.values(propose(overlays(paths))).sort()).toEqual(paths.split(' '))
+  })
+
+  it('one that does not render stays apart', () => {
+    expect(propose({ ...overlays('a/prod b/prod'), 'c/prod/kustomization.yaml': 'resources: [absent.yaml]' })).toEqual({
+      prod: 'a/prod b/prod',
+      'c-prod': 'c/prod',
+    })
+  })
+
+  it('are joined despite an equal object and a differing Namespace', () => {
+    const namespace = (team) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels: { team } } })
+    const files = {
+      ...overlay('a/prod', service('db'), namespace('a')),
+      ...overlay('b/prod', service('db'), namespace('b')),
+    }
+    expect(propose(files)).toEqual({ prod: 'a/prod b/prod' })
+  })
+
+  it('two that define an object differently each get the others that they refer to', () => {
+    const ingress = object('networking.k8s.io/v1 Ingress', 'web', {
+      defaultBackend: { service: { name: 'db', port: { number: 80 } } },
+    })
+    const files = {
+      ...overlay('a/prod', service('db')),
+      ...overlay('b/prod', service('db', { type: 'NodePort' })),
+      ...overlay('c/prod', ingress),
+      ...overlay('d/prod'),
+    }
+    expect(Object.values(propose(files))).toEqual(['a/prod c/prod d/prod', 'b/prod c/prod d/prod'])
+  })
+})
+
+const directories = (...paths) => ({ git: { directories: paths.map((path) => (path.path ? path : { path })) } })
+const set = (generator, namespace, name = 'in-cluster') =>
+  object('argoproj.io/v1alpha1 ApplicationSet', 'apps', {
+    generators: [generator],
+    template: { spec: { destination: { namespace, name } } },
+  })
+const proposeWithSet = (files, ...args) => {
+  const { argocd: _, ...others } = propose({ ...files, 'argocd/set.yaml': set(...args) })
+  return Object.values(others)
+}
+
+describe('the directories of an ApplicationSet', () => {
+  it.each([
+    ['{{path.basename}}', ['apps/My_db@my-db apps/demo@demo']],
+    ['team-{{ .path.basenameNormalized }}', ['apps/My_db@my-db apps/demo@demo']],
+    ['{{path[1]}}', ['apps/My_db@my-db apps/demo@demo']],
+    ['{{ .path.path | base }}', ['apps/My_db@my-db apps/demo@demo']],
+    ['shop', ['apps/My_db', 'apps/demo']],
+    ['{{namespace}}', ['apps/My_db', 'apps/demo']],
+  ])('with the namespace %s give %j', (namespace, expected) => {
+    expect(proposeWithSet(plain('apps/My_db apps/demo'), directories('apps/*'), namespace)).toEqual(expected)
+  })
+
+  it.each([
+    ['a matrix', { matrix: { generators: [{ clusters: {} }, directories('apps/*')] } }, ['apps/a@a apps/b@b']],
+    ['a files generator', { git: { files: [{ path: 'apps/**/all.yaml' }] } }, ['apps/a@a apps/b@b']],
+    ['an exclusion', directories('apps/*', { path: 'apps/b', exclude: true }), ['apps/a@a', 'apps/b']],
+    ['another parent', directories('other/*'), ['apps']],
+  ])('follow %s', (_, generator, expected) => {
+    expect(proposeWithSet(plain('apps/a apps/b'), generator, '{{path.basename}}')).toEqual(expected)
+  })
+
+  it('stay apart if they are stages or clusters', () => {
+    const name = '{{path.basename}}'
+    expect(proposeWithSet(plain('k/dev k/prod'), directories('k/*'), name)).toEqual(['k/dev@dev', 'k/prod@prod'])
+    expect(proposeWithSet(plain('k/a k/b'), directories('k/*'), name, name)).toEqual(['k/a@a', 'k/b@b'])
+  })
+
+  it('keep their namespaces if the set lies in their parent', () => {
+    const files = { ...plain('apps/a apps/b'), 'apps/set.yaml': set(directories('apps/*'), '{{path.basename}}') }
+    expect(Object.values(propose(files))).toContain('apps/a@a apps/b@b')
+  })
+
+  it.runIf(hasRenderers)('may be charts, kustomizations and plain directories', () => {
+    const files = { ...chartFiles('apps/a', service('a')), ...overlay('apps/b'), ...plain('apps/c') }
+    expect(proposeWithSet(files, directories('apps/*'), '{{path.basename}}')).toEqual(['apps/a@a apps/b@b apps/c@c'])
+  })
+
+  it.runIf(hasRenderers).each([
+    ['apps/*/*', '{{index .path.segments 1}}', ['apps/a/dev@a apps/b/dev@b', 'apps/a/prod@a apps/b/prod@b']],
+    ['apps/*', '{{path.basename}}', ['apps/a/dev@a apps/b/dev@b', 'apps/a/prod@a apps/b/prod@b']],
+    ['apps/*/*', '{{path.basename}}', ['apps/a/dev@dev apps/b/dev@dev', 'apps/a/prod@prod apps/b/prod@prod']],
+  ])('%s with overlays and the namespace %s give %j', (pattern, namespace, expected) => {
+    const files = overlays('apps/a/dev apps/a/prod apps/b/dev apps/b/prod')
+    expect(proposeWithSet(files, directories(pattern), namespace)).toEqual(expected)
+  })
+})
