@@ -42,7 +42,7 @@ it('npm installs the command line and the daemons from git', { timeout: timeoutM
   // npm clones a repository several times, and with its whole history unless the host is a known one, such as GitHub.
   const repository = join(dir, 'repository.git')
   await run(dir, 'git', 'clone', '--quiet', '--bare', '--depth=1', pathToFileURL(root).href, repository)
-  const cwd = await project('git', `git+${pathToFileURL(repository).href}`)
+  const cwd = await project('git', '--allow-git=root', `git+${pathToFileURL(repository).href}`)
   const bin = (name, ...args) => run(cwd, `node_modules/.bin/${name}`, ...args)
   await bin('kubewire', 'test', '--init')
   expect(await bin('kubewire', 'test')).toContain('0 failed')
