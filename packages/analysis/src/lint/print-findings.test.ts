@@ -45,6 +45,15 @@ test('SARIF has every rule, the place, and why a finding is set aside', () => {
   })
 })
 
+test('SARIF gives every result a file, and has at most 25,000, the errors first', () => {
+  const { position: _, ...unplaced } = placed
+  const findings = [...Array(25_000).fill(placed), { ...unplaced, severity: 'error' }]
+  const [{ results }] = JSON.parse(printFindings(findings, 'sarif')).runs
+  expect(results).toHaveLength(25_000)
+  expect(results[0].message.text).toContain("omitted for GitHub's limit: 2")
+  expect(results[1]).toMatchObject({ level: 'error', locations: [{ physicalLocation: { region: { startLine: 1 } } }] })
+})
+
 test('JUnit has a case for each rule: failed, skipped or passed', () => {
   const text = printFindings(
     [

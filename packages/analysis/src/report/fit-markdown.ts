@@ -1,9 +1,9 @@
-// Shortens Markdown for a job summary of GitHub Actions, which is dropped as a whole if it exceeds 1 MiB.
+// Shortens Markdown for a comment on GitHub, which is rejected if it exceeds 65,536 characters.
 
 /** The bytes for the main part of a report. The rest of the limit is for its shorter parts. */
-export const summaryBytes: number = 800 * 1024
+export const summaryBytes: number = 48 * 1024
 /** The bytes for each shorter part. */
-export const summaryNoteBytes: number = 64 * 1024
+export const summaryNoteBytes: number = 6 * 1024
 
 /** Returns the leading lines that fit into `maxBytes` of UTF-8. A last paragraph counts the omitted lines. */
 export function fitMarkdown(markdown: string, maxBytes: number): string {
