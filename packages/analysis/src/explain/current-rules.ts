@@ -5,7 +5,7 @@
 // that filters by client address lists its source `ranges`. A client is *admitted* if its request is routed to a
 // Service.
 
-import { printRef } from '@kubewire/kube-model'
+import { groupBy, printRef } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { printRemedy } from '../cluster/remedy.ts'
 import { uniqueByJsonKey } from '../diff/samples/clients.ts'
@@ -13,6 +13,7 @@ import type { ExplainOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, decidingHop } from '../engine/hop.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import { listPublications } from '../engine/web/publications.ts'
+import { printCountAndNames } from '../input/describe-skipped.ts'
 import type { Input } from '../input/input.ts'
 import type { ConnectionAnswer } from './explain.ts'
 import { explainAuth } from './explain-auth.ts'
@@ -31,20 +32,22 @@ export interface CurrentAssertions {
   /** Each asserts that a request needs authentication. */
   readonly requireLogin: object[]
   /**
-   * One message for each URL that reaches no backend or whose need for authentication could not be determined, unless
-   * it has a `requireLogin` assertion. One more for each way around a URL's source ranges.
+   * One message for each cause for which URLs reach no backend or their need for authentication could not be determined,
+   * unless they have a `requireLogin` assertion. One more for each way around source ranges.
    */
   readonly uncoveredUrlNotes: string[]
 }
 
 /** Evaluates every published URL, and returns assertions that are true for this input. */
 export async function generateCurrentAssertions(input: Input, options: ExplainOptions): Promise<CurrentAssertions> {
-  const assertions: CurrentAssertions = { connections: [], requireLogin: [], uncoveredUrlNotes: [] }
+  const assertions: Omit<CurrentAssertions, 'uncoveredUrlNotes'> = { connections: [], requireLogin: [] }
   // A publication is an Ingress or route rule (of `owner`) with a sample request for it. An Ingress rule is listed for
   // both HTTP and HTTPS. `isSecondaryScheme` marks the second entry, which is skipped.
   const publications = listPublications(input).filter(({ isSecondaryScheme }) => !isSecondaryScheme)
+  const gaps: Gap[] = []
   const boundaryTestedKeys = new Set<string>()
   for (const { sampleRequest, owner } of uniqueByJsonKey(publications, (one) => one.sampleRequest)) {
+    const url = sampleRequest.to
     const { request } = parseConnectionTarget(sampleRequest)
     // A destination that is not a URL has no HTTP request.
     if (request === undefined) continue
@@ -61,10 +64,8 @@ export async function generateCurrentAssertions(input: Input, options: ExplainOp
     }
     const bypasses = expectations.flatMap(({ diagnosis: { bypassed } }) => bypassed ?? [])
     for (const { cause, fix, doubt } of uniqueByJsonKey(bypasses, (one) => one.fix)) {
-      const remedy = doubt ? printRemedy(fix, doubt, 'scenario') : fix
-      assertions.uncoveredUrlNotes.push(
-        `${sampleRequest.to} may be open to denied clients: ${cause?.message}; ${remedy}`,
-      )
+      const text = `${cause?.message}; ${doubt ? printRemedy(fix, doubt, 'scenario') : fix}`
+      gaps.push({ url, cause: text, note: `${url} may be open to denied clients: ${text}` })
     }
     for (const { from, credentials, expect } of expectations.filter(({ diagnosis }) => !diagnosis.bypassed))
       assertions.connections.push({
@@ -74,9 +75,30 @@ export async function generateCurrentAssertions(input: Input, options: ExplainOp
       })
     const auth = checkAuthentication(input, options, sampleRequest, clientResults, admittedClient)
     if (auth?.kind === 'required') assertions.requireLogin.push(requestFields(sampleRequest, request, auth.from))
-    else if (auth?.kind === 'gap') assertions.uncoveredUrlNotes.push(auth.summary)
+    else if (auth?.kind === 'gap')
+      gaps.push({ url, cause: causeOf(auth.diagnosis), note: summaryWithCause(auth.diagnosis) })
   }
-  return { ...assertions, connections: [...uniqueByJsonKey(assertions.connections, (one) => one)] }
+  return {
+    ...assertions,
+    connections: [...uniqueByJsonKey(assertions.connections, (one) => one)],
+    uncoveredUrlNotes: printGaps(gaps),
+  }
+}
+
+/** A URL that the assertions do not cover. URLs with an equal `cause` share one note. */
+interface Gap {
+  readonly url: string
+  readonly cause: string
+  readonly note: string
+}
+
+const causeOf = ({ cause, hops, summary }: Diagnosis): string => cause?.message ?? decidingHop(hops)?.what ?? summary
+
+function printGaps(gaps: readonly Gap[]): string[] {
+  return [...groupBy(gaps, ({ cause }) => cause).values()].flatMap(([first, ...others]) => {
+    const urls = others.map(({ url }) => url).filter((url) => url !== first?.url)
+    return `${first?.note}${urls.length > 0 ? `; other URLs with this cause: ${printCountAndNames(urls)}` : ''}`
+  })
 }
 
 /** Returns the Services to which the request is certainly sent, as `svc/NAMESPACE/NAME`. */
@@ -104,16 +126,14 @@ function checkAuthentication(
   question: Question,
   clientResults: readonly ClientResult[],
   admittedClient: ClientResult | undefined,
-): { kind: 'required'; from: string } | { kind: 'gap'; summary: string } | undefined {
+): { kind: 'required'; from: string } | { kind: 'gap'; diagnosis: Diagnosis } | undefined {
   const clients = admittedClient ? [admittedClient, ...clientResults] : clientResults
   const results = clients.map(({ from }) => ({ from, ...explainAuth(input, { ...question, from }, options) }))
   const required = results.find(({ authentication }) => authentication === 'required')
   if (required) return { kind: 'required', from: required.from }
   const [first] = results
   if (first === undefined) return undefined
-  return !admittedClient || first.authentication === 'unknown'
-    ? { kind: 'gap', summary: summaryWithCause(first.diagnosis) }
-    : undefined
+  return !admittedClient || first.authentication === 'unknown' ? { kind: 'gap', diagnosis: first.diagnosis } : undefined
 }
 
 function summaryWithCause({ summary, cause }: Diagnosis): string {

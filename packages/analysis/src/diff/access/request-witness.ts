@@ -9,7 +9,7 @@ import { printClient, printCredentials } from '../../engine/clients/client.ts'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import type { Input } from '../../input/input.ts'
 import type { RequestFinding } from '../classify/compare-host.ts'
-import { addressToExplain, buildWitness, printRequest } from '../classify/witness.ts'
+import { addressToExplain, buildWitness, printRequest, withUnevaluatedGuards } from '../classify/witness.ts'
 import type { AccessAnswer } from '../evaluate/answer.ts'
 import type { Witness } from '../report/effect.ts'
 import { sampleHostnameOf } from '../samples/ingress-samples.ts'
@@ -56,7 +56,9 @@ export function buildRequestWitness(
   }
   const witness = buildWitness(inputs, description, oldAnswer, newAnswer, fallbackObjects)
   // For an exposure, the finding's texts may also name the Pods that the request reaches.
-  return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
+  if (finding.section !== 'exposed') return witness
+  const { before, after } = finding
+  return { ...witness, before, after: after === before ? after : withUnevaluatedGuards({ ...newAnswer, text: after }) }
 }
 
 /**

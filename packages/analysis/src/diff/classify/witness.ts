@@ -49,11 +49,17 @@ export function buildWitness(
     client,
     request,
     before: oldAnswer.text,
-    after: newAnswer.text,
+    after: newAnswer.text === oldAnswer.text ? newAnswer.text : withUnevaluatedGuards(newAnswer),
     fields: fields.slice(0, maxFields),
     ...(rangeChanges.length > 0 && { rangeChanges }),
     ...(explainArgs && { command: ['kubewire explain', ...explainArgs.map(shellArg)].join(' ') }),
   }
+}
+
+/** Returns the text of an answer, without claiming that the request passes a middleware that may deny it. */
+export function withUnevaluatedGuards({ text, guards = [] }: AccessAnswer): string {
+  const names = guards.flatMap(({ name, isUnevaluated }) => (isUnevaluated ? name : []))
+  return names.length === 0 ? text : `meets what is not evaluated (${names.join(', ')}), and if admitted ${text}`
 }
 
 /** Formats a request as a description, a URL, a curl command and the arguments of `kubewire explain`. */

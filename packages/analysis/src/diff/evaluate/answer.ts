@@ -87,6 +87,8 @@ export interface Guard {
   readonly name: string
   /** Describes the guard in the report. Default: `applies`. */
   readonly text?: string
+  /** Another product applies it, so it may deny a client that counts as admitted. */
+  readonly isUnevaluated?: boolean
   /** Distinguishes guards that have the same name. */
   readonly id?: string
   /** The guard's level, such as the rate of a rate limit. A higher level is more permissive. Default: 0. */

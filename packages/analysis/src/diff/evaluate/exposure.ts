@@ -44,8 +44,8 @@ export const annotatedProtections: (object: KubeObject) => AnnotatedProtections 
       // An annotation that lists middlewares or plugins gives one guard for each, so that removing one is detected.
       .flatMap(([key, value]): readonly Guard[] =>
         /middlewares|plugins/.test(key)
-          ? value.split(',').map((one) => ({ name: `${key} ${one.trim()}` }))
-          : [{ name: key, text: value }],
+          ? value.split(',').map((one) => ({ name: `${key} ${one.trim()}`, isUnevaluated: true }))
+          : [{ name: key, text: value, isUnevaluated: true }],
       )
     const allowedRanges = entries
       .filter(([key]) => isAllowlistKey(key))

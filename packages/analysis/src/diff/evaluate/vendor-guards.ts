@@ -24,13 +24,13 @@ export function vendorPolicyGuards(
     .filter(
       (policy) => isAccessPolicy(policy) || /"(?:access|rateLimit|clientValidation)"/.test(JSON.stringify(policy)),
     )
-    .map((policy) => ({ name: printRef(refOf(policy)) }))
+    .map((policy) => ({ name: printRef(refOf(policy)), isUnevaluated: true }))
 }
 
 /** Returns a guard for each `extensionRef` filter of a rule, because a vendor's filter may be a protection. */
 export function vendorFilterGuards(input: Input, route: ObjectRef, index: number): readonly Guard[] {
   return routeRuleFilters(input, route, index).flatMap(({ extensionRef }) =>
-    extensionRef ? { name: `filter ${extensionRef.kind} ${extensionRef.name}` } : [],
+    extensionRef ? { name: `filter ${extensionRef.kind} ${extensionRef.name}`, isUnevaluated: true } : [],
   )
 }
 

@@ -54,11 +54,23 @@ it('a passing commit shows one line, and one that cannot be read never passes', 
 it.each([
   [20, false],
   [9000, true],
-])('with %i long lines, the comment stays below 1 MiB; it says that it omits some: %s', (count, omits) => {
+])('with %i long lines, the comment stays below 65,536 bytes; it says that it omits some: %s', (count, omits) => {
   const lines = Array.from({ length: count }, (_, at) => `${at} ${'ü'.repeat(100)}`)
   const result = { ...diff([], []), notCompared: lines, uncomparedChanges: lines, hasUncomparedChanges: true }
   const comment = printPullRequestComment(result, gate)
-  expect(Buffer.byteLength(comment)).toBeLessThan(2 ** 20)
+  expect(Buffer.byteLength(comment)).toBeLessThan(65_536 - 8 * 1024)
   expect(comment).toMatch(/^\*\*Kubewire fails.*<\/details>\n$/s)
   expect(/Lines omitted for GitHub's size limit: \d+/.test(comment)).toBe(omits)
+})
+
+it.each([
+  [{}, /without credentials now goes to/],
+  [
+    { 'traefik.ingress.kubernetes.io/router.middlewares': 'a-auth@kubernetescrd' },
+    /without credentials now meets what is not evaluated \(.*a-auth.*\), and if admitted goes to/,
+  ],
+])('a new Ingress of Traefik with the annotations %j is described as %s', (annotations, sentence) => {
+  const { metadata, spec, ...rest } = ingress('a/x', ['/ Prefix web'], {}, { host: 'a.test' })
+  const added = { ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, ingressClassName: 'traefik' } }
+  expect(visible(diff(app('a/web'), [...app('a/web'), added]))).toMatch(sentence)
 })
