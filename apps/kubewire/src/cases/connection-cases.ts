@@ -18,6 +18,7 @@ import {
 } from '@kubewire/analysis/internal'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
+import { inScenarioTerms } from './scenario-advice.ts'
 import type { ConnectionsCase } from './schemas/connections.ts'
 
 /**
@@ -74,5 +75,5 @@ function resultOf(
   const snippetHop = diagnosis.hops.find(({ directive }) => directive !== undefined)
   if (snippetHop && diagnosis.verdict === 'unknown') return { probe, outcome: 'skipped', detail: snippetHop.what }
   const actual = (finding === undefined ? '' : `${finding}; the rest of the path is `) + printDiagnosis(diagnosis)
-  return { probe, outcome: 'failed', detail: `expected ${expected}, found ${actual.trimEnd()}` }
+  return { probe, outcome: 'failed', detail: `expected ${expected}, found ${inScenarioTerms(actual.trimEnd())}` }
 }

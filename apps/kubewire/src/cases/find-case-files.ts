@@ -1,9 +1,11 @@
 // Expands the path arguments of `kubewire test` into a list of scenario files.
 
-import { readdir, stat } from 'node:fs/promises'
+import { readdir, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { compareText } from '@kubewire/kube-model'
+import { isDirectory, isInside, readFileText } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
+import { hasAssertionKey } from './read-case.ts'
 
 /**
  * Returns the given files, with each directory replaced by its YAML files (sorted, recursive, without node_modules).
@@ -23,11 +25,19 @@ export async function findCaseFiles(paths: readonly string[]): Promise<readonly 
   return found
 }
 
-async function filesBelow(dir: string): Promise<readonly string[]> {
-  const entries = await readdir(dir, { recursive: true, withFileTypes: true })
-  return entries
-    .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
-    .map((entry) => join(entry.parentPath, entry.name))
-    .filter((path) => !path.includes('node_modules'))
-    .sort(compareText)
+/** Follows symbolic links. A broken link to a YAML file is returned, so that reading it fails. */
+async function filesBelow(dir: string, ancestors: readonly string[] = []): Promise<readonly string[]> {
+  const real = await realpath(dir)
+  if (ancestors.some((ancestor) => isInside(ancestor, real))) return []
+  const found: string[] = []
+  for (const entry of await readdir(dir, { withFileTypes: true })) {
+    const path = join(dir, entry.name)
+    if (!isDirectory(path)) found.push(...(/\.ya?ml$/.test(entry.name) ? [path] : []))
+    else if (entry.name !== 'node_modules') {
+      const below = await filesBelow(path, [...ancestors, real])
+      // A linked directory may be that of the manifests, with their values files.
+      found.push(...(entry.isSymbolicLink() ? below.filter((file) => hasAssertionKey(readFileText(file))) : below))
+    }
+  }
+  return found.sort(compareText)
 }

@@ -47,6 +47,12 @@ export function parseCase(path: string, text: string): ParsedCase | CaseErrors {
   return { file, area, manifestPaths, environmentName }
 }
 
+/** Reports whether any document of a text, valid or not, has a top-level key with assertions. */
+export const hasAssertionKey = (text: string): boolean =>
+  /(?:^|^\{(?:.*,)? *)["']?(?:connections|isolated|requireLogin|queries|flows|chains|ruleset|requests|admission|flagErrors|steps)["']? *:/m.test(
+    text,
+  )
+
 const expectedKeysMessage =
   'expected connections, queries (dns), config with a nodeName (proxy), or requests and a cluster or manifests (ingress)'
 

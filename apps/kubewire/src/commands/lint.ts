@@ -12,6 +12,7 @@ import {
   isAccessPolicy,
   isFailingProblem,
   isFindingsFormat,
+  isUnreadableInput,
   lintRules,
   printJson,
   unreadablePathFinding,
@@ -97,7 +98,13 @@ async function runLint(
   }
   // Only these findings are matched with the baseline or can fail the run.
   const relevantFindings = allFindings.filter(isRelevant)
-  const baselined = applyBaseline(values, relevantFindings, new Set(renderErrors.keys()), output)
+  const isAllRead = renderErrors.size === 0 && !problems.some(isUnreadableInput)
+  // The entries of an unreadable file would be dropped, because its findings are missing.
+  const keepsBaseline = values['update-baseline'] && !isAllRead
+  if (keepsBaseline) writeStderrLines(output, [`${values.baseline} is not updated, since some input cannot be read`])
+  const baselined = keepsBaseline
+    ? new Set()
+    : applyBaseline(values, relevantFindings, new Set(renderErrors.keys()), output)
   // The report shows a finding of the baseline as suppressed, with no expiry date (`until`).
   const reportedFindings = allFindings.map((finding) =>
     baselined.has(finding)

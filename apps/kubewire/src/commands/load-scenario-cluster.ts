@@ -1,11 +1,12 @@
 // Loads the objects of scenarios for `kubewire test`. Files that name the same environment or manifests share them.
 
 import type { Input } from '@kubewire/analysis'
-import { buildScenarioCluster } from '@kubewire/analysis/internal'
+import { buildScenarioCluster, describeSkipped } from '@kubewire/analysis/internal'
 import { once } from '@kubewire/kube-model/internal'
 import { type Environment, findUnreadSubdirectories } from '@kubewire/manifests/internal'
+import { inScenarioTerms } from '../cases/scenario-advice.ts'
 import { readFiles } from '../input/read-input.ts'
-import type { Output } from '../output/output.ts'
+import { type Output, writeStderrLines } from '../output/output.ts'
 
 interface LoadedObjects {
   readonly input: Input
@@ -21,6 +22,7 @@ const maxKept = 8
 export function createClusterLoader(output: Output): ClusterLoader {
   return keepRecent(async (paths, environment): Promise<LoadedObjects> => {
     const input = await readFiles({ filename: paths, recursive: false, ...(environment && { environment }) }, output)
+    writeStderrLines(output, describeSkipped(input.skipped ?? []).map(inScenarioTerms))
     const subdirectories = once(() => findUnreadSubdirectories(paths))
     return { input, clusterWith: keepRecent((keys) => buildScenarioCluster(input, keys, subdirectories())) }
   })

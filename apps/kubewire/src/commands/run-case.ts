@@ -7,7 +7,7 @@
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import type { ScenarioFileResult } from '@kubewire/analysis/internal'
-import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
+import { isUnreadableInput } from '@kubewire/analysis/internal'
 import { chooseEnvironment, type Environment, readNearestConfig } from '@kubewire/manifests/internal'
 import { object, parse, partial } from 'valibot'
 import type { ParsedCase } from '../cases/read-case.ts'
@@ -32,7 +32,6 @@ export async function runCase(scenario: ParsedCase, load: ClusterLoader, output:
   const { about } = file.data
   const paths = manifestPaths.map((path) => (isAbsolute(path) ? path : join(dirname(file.path), path)))
   const { input, clusterWith } = paths.length > 0 || environment ? await load(paths, environment) : {}
-  writeStderrLines(output, describeSkipped(input?.skipped ?? []))
   const unreadable = input?.problems.find(isUnreadableInput)
   if (unreadable !== undefined) {
     const { position, message } = unreadable

@@ -12,7 +12,8 @@ import {
 } from '@kubewire/analysis/internal'
 import { exampleFiles } from '../cases/example-files.ts'
 import { findCaseFiles } from '../cases/find-case-files.ts'
-import { parseCase } from '../cases/read-case.ts'
+import { hasAssertionKey, parseCase } from '../cases/read-case.ts'
+import { inScenarioTerms } from '../cases/scenario-advice.ts'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { readFileOrStdin } from '../input/read-text.ts'
@@ -99,14 +100,15 @@ async function runFile(path: string, env: string, loader: ClusterLoader, output:
     }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
-    writeStderrLines(output, [error.message])
-    return { result: failedFileResult(path, error.message), isInvalid: true }
+    const message = inScenarioTerms(error.message)
+    writeStderrLines(output, [message])
+    return { result: failedFileResult(path, message), isInvalid: true }
   }
 }
 
 // Recognizes Kubernetes manifests, which may be in the same directory as the scenarios and must be skipped.
 function isManifest(text: string): boolean {
-  return /^apiVersion:/m.test(text) && /^kind:/m.test(text)
+  return /^apiVersion:/m.test(text) && /^kind:/m.test(text) && !hasAssertionKey(text)
 }
 
 function failedFileResult(path: string, detail: string): ScenarioFileResult {
