@@ -20,6 +20,7 @@ const yarnCache = join(root, 'node_modules/.cache/yarn')
 // `pnpm run` exports this repository's settings, such as strictDepBuilds. A user's project has the defaults.
 for (const [setting] of readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8').matchAll(/^\w+(?=:)/gm))
   delete process.env[`npm_config_${setting.replace(/[A-Z]/g, '_$&').toLowerCase()}`]
+delete process.env['npm_config_legacy_peer_deps']
 
 let dir = ''
 beforeEach(() => {
