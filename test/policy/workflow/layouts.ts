@@ -1,7 +1,6 @@
 // The ways in which a repository spreads a cluster over files.
 
 import { dirname } from 'node:path'
-import { groupBy } from '@kubewire/kube-model'
 import { type Fields, fieldsAt, textAt } from '../../releases/fields.ts'
 
 export interface Layout {
@@ -68,7 +67,7 @@ export const layouts: Record<string, Layout> = {
     deploy: (file) => ({
       ...kustomization(dirname(file), 'all.yaml'),
       ...kustomization(`${dirname(dirname(file))}/overlays/prod`, '../../base'),
-      ...openStage(`${dirname(dirname(file))}/overlays/dev`, file.split('/')[2]),
+      ...openStage(`${dirname(dirname(file))}/overlays/dev`, file.split('/')[2] ?? ''),
     }),
   },
   'by stage': {
@@ -76,7 +75,7 @@ export const layouts: Record<string, Layout> = {
     sourceOf: dirname,
     deploy: (file) => ({
       ...kustomization(dirname(file), 'all.yaml'),
-      ...openStage(dirname(file).replace('/prod/', '/dev/'), file.split('/')[3]),
+      ...openStage(dirname(file).replace('/prod/', '/dev/'), file.split('/')[3] ?? ''),
     }),
   },
   'with an ApplicationSet': {
@@ -93,11 +92,12 @@ export function printManifests(
   objects: readonly (Fields | undefined)[],
   paths: readonly (string | undefined)[],
 ): Record<string, string> {
-  return Object.fromEntries(
-    [...groupBy([...objects.keys()], (index) => objects[index] && paths[index])].flatMap(([path, indices]) =>
-      path ? [[path, indices.map((index) => print(write(objects[index], path))).join('')]] : [],
-    ),
-  )
+  const files: Record<string, string> = {}
+  for (const [index, one] of objects.entries()) {
+    const path = paths[index]
+    if (one !== undefined && path !== undefined) files[path] = (files[path] ?? '') + print(write(one, path))
+  }
+  return files
 }
 
 export const withDeployingFiles = ({ deploy }: Layout, manifests: Record<string, string>): Record<string, string> =>
