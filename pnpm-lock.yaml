@@ -850,6 +850,9 @@ importers:
       '@arethetypeswrong/core':
         specifier: 'catalog:'
         version: 0.18.5
+      '@kubewire/analysis':
+        specifier: workspace:^
+        version: link:../packages/analysis
       '@kubewire/daemon-kit':
         specifier: workspace:^
         version: link:../packages/daemon-kit

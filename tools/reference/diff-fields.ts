@@ -1,10 +1,6 @@
 // The harmless fields in `docs/reference/diff-rules.md`, from the table that `diff` uses.
 
-import {
-  harmlessFields,
-  releaseLabels,
-  toolPrefixes,
-} from '../../packages/analysis/src/diff/uncompared/field-tables.ts'
+import { harmlessFields, releaseLabels, toolPrefixes } from '@kubewire/analysis/internal'
 import { withGeneratedPart } from './generated-part.ts'
 import { table } from './registry-pages.ts'
 

@@ -7,7 +7,6 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import { annotations, settings } from '@kubewire/nginx-gen'
 import type { Input } from '../../input/input.ts'
-import type { ObjectValues } from './object-values.ts'
 
 /** The access impact of each annotation, by its name without the prefix. */
 export const accessImpactByAnnotation: ReadonlyMap<string, string | undefined> = new Map(
@@ -32,7 +31,7 @@ export function unsimulatedValues(
   entries: readonly (readonly [key: string, value: unknown])[],
   accessImpactOf: (key: string) => string | undefined,
   isUntested: boolean,
-): ObjectValues['values'] {
+): { readonly [key: string]: unknown } {
   // A `simulated` setting still counts if the sample requests missed its object.
   const isUnsimulated = (key: string): boolean =>
     accessImpactOf(key) === 'simulated' ? isUntested : accessImpactOf(key) !== 'harmless'
