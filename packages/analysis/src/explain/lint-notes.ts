@@ -28,12 +28,13 @@ export function collectLintNotes(
     names.has(printRef(refOf(object))),
   )
   if (objectsOnPath.length === 0) return []
-  const { ingresses, services } = snapshotOf(objectsOnPath)
+  // All Services stay, because an annotation may name one that is not on the path.
+  const { ingresses } = snapshotOf(objectsOnPath)
   // Without `directories`, `lint` checks the input as a whole instead of splitting it by environment.
   const { directories: _, ...whole } = input
   // Without an Ingress on the path, only the rule that also checks Services is run.
   const { findings } = lint(
-    { ...whole, snapshot: { ...snapshot, ingresses, services } },
+    { ...whole, snapshot: { ...snapshot, ingresses } },
     { only: ingresses.size > 0 ? lintRulesForPath : ['source-ranges-one-family'], ingress: options.ingress ?? {} },
   )
   return findings

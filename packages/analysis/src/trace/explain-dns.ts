@@ -2,7 +2,8 @@
 // hints on why a name does not resolve.
 
 import type { Listener } from '@kubewire/dns-core'
-import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
+import { reverseNameOf } from '@kubewire/dns-core/internal'
+import { type ClusterSnapshot, type Explanation, parseIp } from '@kubewire/kube-model'
 import type { Corefile } from '../cluster/corefile.ts'
 import { createClusterDns, plainDnsListener } from '../cluster/dns-server.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
@@ -51,7 +52,9 @@ interface TracedLookup extends Explained {
 /** Does the work of `explainDns`. */
 export async function traceLookup(source: Source, lookup: DnsLookup): Promise<TracedLookup> {
   const input = toInput(source)
-  const { name, type = 'A' } = lookup
+  const { type = 'A' } = lookup
+  // As with `dig -x`, an address stands for its reverse name.
+  const name = (type.toUpperCase() === 'PTR' && parseIp(lookup.name) && reverseNameOf(lookup.name)) || lookup.name
   // `client` becomes a full name, such as `pod/shop/tea-0`. The snapshot may gain a Pod to represent a workload.
   const {
     expandedText: client,

@@ -92,7 +92,7 @@ function parseServiceEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd
   if (ip === undefined) throw new ConnectionEndError(`expected a Service with a cluster IP, Service ${key} has none`)
   const port = findPort(ports, portNameOrNumber)
   if (port === undefined) {
-    const availablePorts = ports.map((candidate) => candidate.name ?? candidate.port).join(', ')
+    const availablePorts = ports.map((one) => [one.name ?? [], one.port].flat().join(' ')).join(', ')
     throw new ConnectionEndError(
       `expected a port of Service ${key} (${availablePorts}), found ${JSON.stringify(portNameOrNumber ?? '')}`,
     )

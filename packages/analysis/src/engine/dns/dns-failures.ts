@@ -3,10 +3,11 @@
 //
 // `zone` is the cluster domain with its final dot: `cluster.local.`.
 
-import { keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
+import { type Endpoint, keyOf, type ObjectRef, parseIp, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { invalidField, missingObject } from '../../cluster/doubt-reason.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { similarServices } from '../../input/similar-services.ts'
+import { endpointSlicesOf, readyEndpoints } from '../../input/slices-of.ts'
 import { isPrivateIp } from '../clients/peers.ts'
 import { withField } from '../edit.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
@@ -90,15 +91,8 @@ export function explainMissingRecord(
       field: 'spec.dnsConfig',
       fix: `use the name ${fullName}`,
     })
-  if (service.spec?.clusterIP === 'None') {
-    const selected = context.pods.select(serviceRef.namespace, {
-      matchLabels: service.spec.selector ?? labelsMatchingNoPod,
-    })
-    const ready = selected.filter(({ isReady }) => isReady)
-    // For the Service's own name, or if no Pod is ready, the cause is the lack of endpoints.
-    if (queriesService || ready.length === 0) return explainNoReadyEndpoint(context, service)
-    return unknownHostnameHop(name, serviceRef, ready)
-  }
+  if (service.spec?.clusterIP === 'None')
+    return queriesService ? explainNoReadyEndpoint(context, service) : explainMissingMember(context, name, service)
   if (!queriesService)
     return failingHop('dns', {
       what: `${name} does not resolve: only headless Services have names for their Pods`,
@@ -122,6 +116,39 @@ function missingServiceHop(context: ExplainContext, serviceRef: ObjectRef): Hop 
   const suggestedName = closest && `${closest.metadata?.name}.${closest.metadata?.namespace}`
   const fix = suggestedName ? `use the name ${suggestedName}` : 'create the Service, or correct the name'
   return missingObjectHop(context, 'dns', serviceRef, { fix }, closest ? `; there is Service ${keyOf(closest)}` : '')
+}
+
+/** Explains why `HOSTNAME.SERVICE…` does not resolve for a headless Service. */
+function explainMissingMember(context: ExplainContext, name: string, service: Service): Hop {
+  const object = refOf(service, 'Service')
+  const [hostname] = name.split('.')
+  const slices = endpointSlicesOf(context.snapshot, service)
+  const { selector = {} } = service.spec ?? {}
+  const selected =
+    Object.keys(selector).length === 0 ? [] : context.pods.select(object.namespace, { matchLabels: selector })
+  const readyPods = selected.filter(({ isReady }) => isReady)
+  // If no member is ready, the cause is that of the whole Service.
+  if (readyPods.length === 0 && readyEndpoints(slices).length === 0) return explainNoReadyEndpoint(context, service)
+  const isUnreadyMember = (one: Endpoint): boolean => one.hostname === hostname && one.conditions?.ready === false
+  const slice = slices.find(({ endpoints = [] }) => endpoints.some(isUnreadyMember))
+  const pod = selected.find(
+    (one) => one.ref.kind === 'Pod' && !one.isReady && (one.spec.hostname ?? one.name) === hostname,
+  )
+  if (slice !== undefined || pod !== undefined)
+    return failingHop('dns', {
+      what: `${hostname} is not ready, so the headless ${printRef(object)} gives it no name`,
+      object: pod?.ref ?? refOf(slice ?? {}, 'EndpointSlice'),
+      field: pod ? 'status' : `endpoints[${slice?.endpoints?.findIndex(isUnreadyMember)}].conditions.ready`,
+      fix: `make ${hostname} ready, or use the Service's own name`,
+    })
+  if (readyPods.length > 0) return unknownHostnameHop(name, object, readyPods)
+  const names = readyEndpoints(slices).flatMap((one) => one.hostname ?? [])
+  return failingHop('dns', {
+    what: `no endpoint of the headless ${printRef(object)} has the hostname ${hostname}`,
+    object: refOf(slices[0] ?? {}, 'EndpointSlice'),
+    field: 'endpoints',
+    fix: names.length > 0 ? `use a hostname such as ${names[0]}` : 'give the endpoint a hostname',
+  })
 }
 
 /** Explains why `HOSTNAME.SERVICE…` does not resolve, although the headless Service has ready Pods. */

@@ -1,14 +1,14 @@
 // The step of `explain` for a destination that names a Service, such as `svc/shop/web:80`. It finds the Service and
 // port, and chooses the address that the client (`from`) would use.
 
-import { keyOf, refOf, type Service } from '@kubewire/kube-model'
+import { keyOf, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../../errors.ts'
 import { listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isExternalClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
-import { bestByVerdict, verdictOf } from '../hop.ts'
+import { bestByVerdict, failingHop, type Hop, verdictOf } from '../hop.ts'
 import {
   addressOfEntryPoint,
   continueAfter,
@@ -73,6 +73,7 @@ export function runNamedServiceStep(
     })
   const via = chosenEntryPoint(context.options)
   if (via && listServiceEntryPoints(service, servicePort).some(({ kind }) => kind === via)) return planCall({ via })
+  if (via && servicePort !== undefined) return [missingEntryPointHop(service, servicePort, via)]
   const entryPoints = listServiceEntryPoints(service, servicePort).filter(
     (one) => one.kind !== 'nodePort' || !one.isBehindLoadBalancer,
   )
@@ -85,6 +86,17 @@ export function runNamedServiceStep(
     .filter(({ address }) => address.via === 'nodePort')
     .map((entry) => ({ ...entry, plan: planCall(entry.address) }))
   return unlessSideEntryAdmits(plan, nodePorts)
+}
+
+function missingEntryPointHop(service: Service, { port }: ServicePort, via: 'loadBalancer' | 'nodePort'): Hop {
+  const object = refOf(service, 'Service')
+  const isUnallocated = via === 'nodePort' && service.spec?.type === 'LoadBalancer'
+  return failingHop('service', {
+    what: `${printRef(object)} has no ${via === 'nodePort' ? 'node port' : 'load balancer'} for port ${port}`,
+    object,
+    field: isUnallocated ? 'spec.allocateLoadBalancerNodePorts' : 'spec.type',
+    fix: 'use another entry point',
+  })
 }
 
 /** For a headless Service whose `port` and `targetPort` differ, connects to the given one on each endpoint. */

@@ -89,6 +89,13 @@ function explainWithoutSelector(unservedPort: UnservedPort): Hop {
       'EndpointSlice',
       'it has no selector, and its EndpointSlices are not in the input',
     )
+  // A DNS query has no port.
+  if (port === undefined && readyEndpoints(slices).length > 0)
+    return failingHop('backend', {
+      what: `${printRef(object)} has ready endpoints, but DNS gives no address for them`,
+      object,
+      fix: 'check the addressType of its EndpointSlices, and the Corefile',
+    })
   return readyEndpoints(slices).length > 0
     ? failingHop('backend', {
         what,

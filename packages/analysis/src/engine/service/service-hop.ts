@@ -215,7 +215,7 @@ function noSuchPortHop(context: ExplainContext, service: Service, { port, protoc
   const withThatTargetPort = ports.find(
     ({ targetPort, name = '' }) => targetPort === port || targets.some((one) => one.port === port && one.name === name),
   )
-  const portList = ports.map((one) => `${one.port}/${one.protocol ?? 'TCP'}`).join(', ')
+  const portList = ports.flatMap((one) => (one.port ? `${one.port}/${one.protocol ?? 'TCP'}` : [])).join(', ')
   return failingHop('service', {
     what: `${printRef(object)} has no port ${port}/${protocol}, only ${portList || 'none'}`,
     object,
