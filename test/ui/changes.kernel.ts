@@ -119,6 +119,20 @@ describe.skipIf(whyNoBrowser !== undefined)('a change', () => {
     },
   )
 
+  test('while the server is suspended hides the verdicts, until it answers again', async () => {
+    const { page, edit, ui } = await open({ 'web.yaml': app('web') }, '-f .')
+    await heading(page, allowed)
+    process.kill(ui.pid, 'SIGSTOP')
+    try {
+      edit('web.yaml', 'port: 80', 'port: 81')
+      await page.getByRole('alert').getByText('busy or stopped').waitFor()
+      expect(await page.locator('.view:visible').count()).toBe(0)
+    } finally {
+      process.kill(ui.pid, 'SIGCONT')
+    }
+    await heading(page, noPort)
+  })
+
   test('during a restart hides the verdicts, until the new URL is opened', async () => {
     const { page, edit, ui, path } = await open({ 'web.yaml': app('web') }, '-f .')
     await heading(page, allowed)

@@ -54,6 +54,7 @@ export interface UiServer {
   readonly url: string
   readonly base: string
   readonly port: string
+  readonly pid: number
   stop(): Promise<void>
 }
 
@@ -92,7 +93,13 @@ export async function startSharedUi(cwd: string, ...args: string[]): Promise<UiS
     isReady: ({ output }) => /^http:\S+\n/m.test(output()),
   })
   const url = /^http:\S+/m.exec(program.output())?.[0] ?? ''
-  return { url, base: url.replace(/\?.*/, ''), port: new URL(url).port, stop: async () => void (await program.stop()) }
+  return {
+    url,
+    base: url.replace(/\?.*/, ''),
+    port: new URL(url).port,
+    pid: program.pid,
+    stop: async () => void (await program.stop()),
+  }
 }
 
 /** Returns the URL fragment of a trace. */

@@ -42,6 +42,22 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
   const focused = () => session.page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.tagName')
 
   describe('map', () => {
+    test('keeps its position after a trace, and passes the focus from "Show more" to the next row', async () => {
+      const service = (at) =>
+        `{apiVersion: v1, kind: Service, metadata: {name: s-${1000 + at}, namespace: shop}, spec: {type: NodePort, ports: [{port: 80}]}}`
+      const { page } = await open('#map', {
+        'all.yaml': Array.from({ length: 301 }, (_, at) => service(at)).join('\n---\n'),
+      })
+      await page.getByRole('button', { name: /^Show more/ }).press('Enter')
+      await expect.poll(focused).toBe('Show Service shop/s-1300')
+      const link = entryPointsOf('s-1200').and(page.locator(':not(.is-waiting)'))
+      await link.scrollIntoViewIfNeeded()
+      await link.click()
+      await page.locator('.verdict-line').waitFor()
+      await page.goBack()
+      await expect.poll(async () => Math.abs((await link.boundingBox())?.y - 400)).toBeLessThan(450)
+    })
+
     test('lists the open node port of a restricted load balancer, and finds it by its number', async () => {
       const { page } = await open('#map')
       expect(await marksOf('partner')).toEqual(['◐load balancer → 80source ranges', '✓node port 30083 → 80'])

@@ -2,8 +2,10 @@
 // public API, and may change in any release.
 
 export type { EntryPointOptions } from './engine/service/chosen-entry-point.ts'
+export { type ConfigMapStream, listConfigMapStreams } from './engine/web/config-map-streams.ts'
+export { sampleHost, sampleRequestFor } from './engine/web/publications.ts'
 export { buildInput } from './input/build-input.ts'
-export { regexExample } from './layers/regex-example.ts'
+export { matchesSample, regexExample } from './layers/regex-example.ts'
 export { traceLookup } from './trace/explain-dns.ts'
 export { traceRequest } from './trace/explain-ingress.ts'
 export { traceConnection } from './trace/explain-proxy.ts'

@@ -45,6 +45,7 @@ export { defaultSecurityLevel, securityLevelIn } from './language/encoding/secur
 export { lua } from './language/syntax/node.ts'
 export { flattenDirectives, snippetDirectives } from './language/syntax/snippet.ts'
 export { coreRulesDifferenceFor } from './language/values/core-rules.ts'
+export { compilePattern } from './language/values/pattern.ts'
 export { bytesOf } from './language/values/values.ts'
 export { streamScript } from './lua/stream-router.ts'
 export { evaluateAddressLists } from './read/annotations/address-lists.ts'

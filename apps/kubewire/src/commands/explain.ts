@@ -25,6 +25,7 @@ import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefileFlag } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
+import { premiseFlags } from '../input/premise-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { readConnectionInput } from '../input/read-connection-input.ts'
 import { inputFlags, inputPathsOf, slowAnalysisObjectCount } from '../input/read-input.ts'
@@ -47,12 +48,7 @@ const flags = {
   },
   header: { kind: 'array', default: [], help: "request header 'Name: value'; may be repeated", shorthand: 'H' },
   resolve: { kind: 'string', default: '', help: "HOST:PORT:ADDRESS, as for curl: the address of the URL's host" },
-  complete: { kind: 'bool', default: false, help: 'the files are the whole cluster: what they lack does not exist' },
-  private: {
-    kind: 'array',
-    default: [],
-    help: 'a class, gateway/NAMESPACE/NAME or svc/NAMESPACE/NAME whose address is private; may be repeated',
-  },
+  ...premiseFlags,
   probe: {
     kind: 'bool',
     default: false,

@@ -6,6 +6,7 @@ import { exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags } from '../input/dns-input.ts'
 import { ingressFlags } from '../input/ingress-flags.ts'
+import { premiseFlags } from '../input/premise-flags.ts'
 import { proxyFlags } from '../input/proxy-flags.ts'
 import { inputFlags } from '../input/read-input.ts'
 import { followInput } from '../ui/serve/follow-input.ts'
@@ -24,6 +25,7 @@ const flags = {
   ...dnsFlags,
   ...ingressFlags,
   ...clusterWideProxyFlags,
+  ...premiseFlags,
   port: { kind: 'int', default: 0, help: 'port on 127.0.0.1; default: any free one' },
 } as const
 

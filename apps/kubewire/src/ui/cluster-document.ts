@@ -11,9 +11,11 @@ export interface ClusterDocument {
   readonly source: string
   /** Whether the objects come from a live cluster. If not, the simulation makes up missing addresses and endpoints. */
   readonly isCluster: boolean
-  /** Whether kubewire.yaml declares the files to be the whole cluster. */
+  /** Whether the input is an environment of kubewire.yaml. */
+  readonly isEnvironment?: boolean
+  /** Whether the user declares the files to be the whole cluster. */
   readonly isComplete?: boolean
-  /** The classes, Gateways and Services that kubewire.yaml declares to be private. */
+  /** The classes, Gateways and Services that the user declares to be private. */
   readonly private?: readonly string[]
   /** Increases whenever the input changes. */
   readonly generation: number

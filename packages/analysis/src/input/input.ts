@@ -122,6 +122,8 @@ export interface Skipped {
   readonly reason: SkipReason
   /** Why rendering failed or was not attempted. */
   readonly why?: string
+  /** True if a file is not valid YAML. It may be a damaged manifest, although nothing shows that. */
+  readonly hasSyntaxError?: boolean
   /** Identifies the item across revisions of the files. Default: `name`. */
   readonly id?: string
   /** A digest of the content. Absent if the content cannot affect networking. */

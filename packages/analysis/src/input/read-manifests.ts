@@ -58,7 +58,8 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     // `roleOf` recognizes kustomizations and their patches, and `whySkipFile` examines the file's content.
     const reason = file.isDiscovered ? (kustomizations.roleOf(file.name) ?? whySkipFile(file, parsed)) : undefined
     if (reason !== undefined) {
-      state.skipped.push(skippedFile(file, reason))
+      const hasSyntaxError = reason === 'not-manifest' && parsed.problems.some(({ code }) => code === 'MODEL_YAML')
+      state.skipped.push({ ...skippedFile(file, reason), ...(hasSyntaxError && { hasSyntaxError }) })
       continue
     }
     for (const problem of parsed.problems) state.problems.push(problem)

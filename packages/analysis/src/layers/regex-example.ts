@@ -1,6 +1,8 @@
 // Generates a string that a regex probably matches, for use in sample requests and queries: `^/api/(v\d+)` gives
 // `/api/v7`. Callers only simulate the sample, so a string that does not match is harmless.
 
+import { compilePattern } from '@kubewire/nginx-gen/internal'
+
 const maxRepetitions = 64
 const maxPartLength = 256
 
@@ -65,4 +67,9 @@ function characterOf(token: string): string {
     // The token is not valid in JavaScript's regex syntax, so guess a character.
     return 'x'
   }
+}
+
+/** Reports whether a regex certainly matches a sample. That is not known for syntax that only PCRE has. */
+export function matchesSample(pattern: string, sample: string): boolean {
+  return compilePattern(pattern, false)?.test(sample) ?? false
 }

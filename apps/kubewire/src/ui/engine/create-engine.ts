@@ -17,6 +17,7 @@ import {
   servedRules,
   servedStreams,
 } from '@kubewire/analysis/internal'
+import { listConfigMapStreams } from '@kubewire/analysis/internal/ui'
 import {
   type KubeObject,
   keyOf,
@@ -79,14 +80,14 @@ export function createEngine(document: ClusterDocument, findPosition: FindPositi
   const addressPlaceholders = isCluster
     ? new Map<string, string>()
     : buildAddressPlaceholders(wholeInput.objects, wholeInput.snapshot)
-  const forPage = <T>(value: T): T => withAddressPlaceholders(withPageAdvice(value), addressPlaceholders)
+  const forPage = <T>(value: T): T => withAddressPlaceholders(withPageAdvice(value, document), addressPlaceholders)
   const callersOf = once(() => createServiceCallersLookup(input))
-  const routes = { ingressPaths, ...gatewayRoutes(snapshot, cluster) }
+  const routes = { ingressPaths, configMapStreams: listConfigMapStreams(cluster), ...gatewayRoutes(snapshot, cluster) }
   return {
     summary: { clients: [...new Set(clients)], ...summarizeCluster(document, snapshot, addressPlaceholders, routes) },
     trace: (traceRequest) =>
       trace(context, traceRequest).then(forPage, (cause) => {
-        throw new Error(rewordAdvice(messageOf(cause)), { cause })
+        throw new Error(rewordAdvice(messageOf(cause), document), { cause })
       }),
     surveyService: async (service) => forPage(await surveyService(context, service, callersOf()(service.ref))),
     problems: () => uniqueProblems([...inputProblems, ...daemonProblems(context, cluster)]),
@@ -102,7 +103,7 @@ export function createEngine(document: ClusterDocument, findPosition: FindPositi
 function gatewayRoutes(
   snapshot: GatewaySnapshot,
   cluster: ReturnType<typeof resolveCluster>,
-): Pick<ServedRoutes, 'rules' | 'streams'> {
+): Pick<ServedRoutes, 'rules' | 'streams' | 'absentGateways'> {
   if (gatewayRoutesOf(snapshot).length === 0) return { rules: [], streams: [] }
   const { value: model } = cluster.controller().translation
   // A "resolution" lists Gateways with the routes attached to their listeners.
@@ -114,6 +115,7 @@ function gatewayRoutes(
   const gateways = [...(ownResolution?.gateways ?? []), ...otherResolution.gateways]
   return {
     rules,
+    absentGateways: placeholderGatewayKeys,
     streams: gateways.flatMap((gateway) => servedStreams(gateway, placeholderGatewayKeys.has(keyOf(gateway.object)))),
   }
 }

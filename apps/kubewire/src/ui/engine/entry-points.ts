@@ -8,8 +8,15 @@ import {
   type ServedPath,
   type ServedRule,
   type ServedStream,
+  sampleUrl,
 } from '@kubewire/analysis/internal'
-import { regexExample } from '@kubewire/analysis/internal/ui'
+import {
+  type ConfigMapStream,
+  matchesSample,
+  regexExample,
+  sampleHost,
+  sampleRequestFor,
+} from '@kubewire/analysis/internal/ui'
 import { groupBy, type Ingress, joinHostPort, keyOf, type Service } from '@kubewire/kube-model'
 import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 
@@ -36,6 +43,14 @@ export interface MapEntryPoint {
   readonly isCanary: boolean
   /** Whether it is a stream: a TLS, TCP or UDP port instead of an HTTP path. */
   readonly isStream?: boolean
+  /** Whether `url` may not match the rule, so that its failure says nothing about the rule. */
+  readonly isGuess?: boolean
+  /** The addresses of a load balancer that the input states. */
+  readonly addresses?: readonly string[]
+  /** The same rule on the other of ports 80 and 443. The map lists it only if its verdict differs. */
+  readonly twin?: MapEntryPoint
+  /** For a twin: whether the input has a listener for it. An Ingress names no ports. */
+  readonly hasListener?: boolean
 }
 
 /** The routes from outside the cluster that Ingresses and Gateways serve. */
@@ -44,40 +59,50 @@ export interface ServedRoutes {
   readonly ingressPaths: readonly ServedPath[]
   /** The rules of HTTPRoutes and GRPCRoutes. */
   readonly rules: readonly ServedRule[]
+  /** The Gateways that routes name, but that the input lacks, as `namespace/name`. */
+  readonly absentGateways?: ReadonlySet<string>
   /** The TCP, UDP and TLS routes. */
   readonly streams: readonly ServedStream[]
+  /** The entries of `tcp-services` and `udp-services`. */
+  readonly configMapStreams: readonly ConfigMapStream[]
 }
 
 /** Returns the entry points of the routes, by the `namespace/name` of their backend Service. */
 export function entryPointsByService(
   snapshot: GatewaySnapshot,
-  { ingressPaths, rules, streams }: ServedRoutes,
+  { ingressPaths, rules, absentGateways, streams, configMapStreams }: ServedRoutes,
 ): ReadonlyMap<string, readonly MapEntryPoint[]> {
-  const pathsByService = groupBy(
-    ingressPaths,
-    ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`,
+  const all = [
+    ...ingressPaths.map((path) => ({
+      key: path.service && `${path.ingress.metadata?.namespace}/${path.service}`,
+      entryPoint: ingressEntryPoint(path),
+    })),
+    ...rules.map((rule) => ({
+      key: backendServiceKey(snapshot, rule),
+      entryPoint: routeEntryPoint(rule, absentGateways),
+    })),
+    ...streams.map((stream) => ({ key: keyOf({ metadata: stream.backend }), entryPoint: streamEntryPoint(stream) })),
+    ...configMapStreams.flatMap((stream) =>
+      configMapEntryPoints(stream).map((entryPoint) => ({ key: keyOf({ metadata: stream.service }), entryPoint })),
+    ),
+  ]
+  // The paths and rules that name no Service are skipped.
+  const groups = [...groupBy(all, ({ key }) => key)]
+  return new Map(
+    groups.flatMap(([key, group]) =>
+      key ? [[key, distinctEntryPoints(group.map(({ entryPoint }) => entryPoint))]] : [],
+    ),
   )
-  const rulesByService = groupBy(rules, (rule) => backendServiceKey(snapshot, rule))
-  const streamsByService = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
-  const byService = new Map<string, readonly MapEntryPoint[]>()
-  for (const key of new Set([...pathsByService.keys(), ...rulesByService.keys(), ...streamsByService.keys()])) {
-    // Skip the paths and rules that name no Service.
-    if (key === undefined) continue
-    const entryPoints = [
-      ...(pathsByService.get(key) ?? []).map(ingressEntryPoint),
-      ...(rulesByService.get(key) ?? []).map(routeEntryPoint),
-      ...(streamsByService.get(key) ?? []).map(streamEntryPoint),
-    ]
-    byService.set(key, distinctEntryPoints(entryPoints))
-  }
-  return byService
 }
 
-/** Keeps one entry point per host, path and condition, preferring HTTPS, because several listeners may serve the same path. */
+/** Keeps one entry point per label and condition. If ports 80 and 443 both have it, the one of HTTP becomes a twin. */
 function distinctEntryPoints(entryPoints: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
-  return [
-    ...groupBy(entryPoints, ({ host, path, method, headers }) => [host, path, method, headers].join(' ')).values(),
-  ].flatMap((group) => group.find(({ url }) => url.startsWith('https:')) ?? group.slice(0, 1))
+  const groups = groupBy(entryPoints, ({ host, path, method, headers }) => [host, path, method, headers].join(' '))
+  return [...groups.values()].flatMap((group) => {
+    const [secure, plain] = ['https:', 'http:'].map((scheme) => group.find(({ url }) => url.startsWith(scheme)))
+    if (secure === undefined || plain === undefined) return group.slice(0, 1)
+    return { ...secure, twin: { ...plain, path: `:80${plain.path}`, hasListener: true } }
+  })
 }
 
 /**
@@ -87,8 +112,11 @@ function distinctEntryPoints(entryPoints: readonly MapEntryPoint[]): readonly Ma
  */
 export function serviceEntryPoints(service: Service, written: Service | undefined): readonly MapEntryPoint[] {
   const balancer = hasInternalLoadBalancer(service) ? 'internal load balancer' : 'load balancer'
+  const assigned = written?.status?.loadBalancer?.ingress?.flatMap(({ ip, hostname }) => [ip, hostname]) ?? []
+  const addresses = [written?.spec?.loadBalancerIP, ...assigned].flatMap((address) => address ?? [])
   return (service.spec?.ports ?? []).flatMap((servicePort, at) => {
     const { port, protocol = 'TCP' } = servicePort
+    if (!port) return []
     const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
     const common = { path: ` → ${port}${suffix}`, isCanary: false, isStream: true }
     const nodePort = `node port ${written?.spec?.ports?.[at]?.nodePort || ''}`.trim()
@@ -100,16 +128,30 @@ export function serviceEntryPoints(service: Service, written: Service | undefine
         ...common,
         url: `svc/${keyOf(service)}:${port}${suffix}`,
         via,
-        host: via === 'nodePort' ? nodePort : balancer,
+        ...(via === 'nodePort' ? { host: nodePort } : { host: balancer, addresses }),
       }
     })
   })
 }
 
-function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEntryPoint {
+function ingressEntryPoint({ ingress, host, path, isRegex, isCanary }: ServedPath): MapEntryPoint {
+  const withScheme = (scheme: string): MapEntryPoint => {
+    // The path of a default backend is only a label.
+    const rulePath = path.startsWith('/') || isRegex ? path : '/'
+    const url = sampleUrl(scheme, host, rulePath)
+    const isGuess = !matchesRule(url, host, rulePath, isRegex ? `^${path}` : undefined)
+    return { url, headers: isCanary ? canaryHeaders(ingress) : [], host, path, isCanary, ...(isGuess && { isGuess }) }
+  }
   const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
-  const url = `${isSecured ? 'https' : 'http'}://${sampleHost(host)}${path.startsWith('/') ? literalPrefixOf(path) : '/'}`
-  return { url, headers: isCanary ? canaryHeaders(ingress) : [], host, path, isCanary }
+  const twin = { ...withScheme(isSecured ? 'http' : 'https'), path: `:${isSecured ? 80 : 443}${path}` }
+  return { ...withScheme(isSecured ? 'https' : 'http'), twin }
+}
+
+/** Reports whether a sample URL has a rule's host, and starts with its path or matches its regular expression. */
+function matchesRule(url: string, host: string, path: string, pattern: string | undefined): boolean {
+  const [, sampledHost = '', sampledPath = ''] = /^\w+:\/\/([^/:]*)[^/]*([^?#]*)/.exec(url) ?? []
+  const hasPath = pattern === undefined ? sampledPath.startsWith(path) : matchesSample(pattern, sampledPath)
+  return hasPath && sampledHost.endsWith(host.replace(/^\*/, ''))
 }
 
 /** Returns the header or cookie that selects a canary. A canary with only a weight has none. */
@@ -120,11 +162,6 @@ function canaryHeaders({ metadata }: Ingress): readonly string[] {
   )
   if (header) return [`${header}: ${value || (pattern ? regexExample(pattern) : 'always')}`]
   return cookie ? [`Cookie: ${cookie}=always`] : []
-}
-
-/** Returns a concrete host that matches a host, a wildcard, or `''` for any host. */
-function sampleHost(host: string): string {
-  return host === '' ? 'any-host.example.org' : host.replace(/^\*/, 'any')
 }
 
 /**
@@ -138,23 +175,21 @@ function backendServiceKey(snapshot: GatewaySnapshot, { route, ruleIndex, target
   return kind === 'Service' && name !== undefined ? `${namespace}/${name}` : undefined
 }
 
-function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule): MapEntryPoint {
+function routeEntryPoint(rule: ServedRule, absentGateways?: ReadonlySet<string>): MapEntryPoint {
+  const { listener, hostname, match } = rule
+  const { protocol, port: listenerPort } = listener.object
   const host = hostname === anyHostname ? '' : hostname
-  // Omit the default port. Also omit ports below 80, which are made up for the listeners of a Gateway that is not in
-  // the input.
-  const defaultPort = object.protocol === 'HTTPS' ? 443 : 80
-  const port = object.port < 80 || object.port === defaultPort ? '' : `:${object.port}`
+  // The listeners of a Gateway that is not in the input have made-up ports below 80.
+  const isMadeUp = listenerPort < 80 && absentGateways?.has(keyOf({ metadata: listener.ref }))
+  const port = isMadeUp || listenerPort === (protocol === 'HTTPS' ? 443 : 80) ? undefined : listenerPort
+  const { to: url, method, headers = [] } = sampleRequestFor(rule, { protocol, port })
   const path = match.path || '/'
-  // For a regex, the example URL uses its literal prefix, without a leading `(?i)` or `^`.
-  const start = match.pathType === 'RegularExpression' ? literalPrefixOf(path.replace(/^(\(\?i\))?\^?/, '')) : path
-  const query = match.queryParams
-    .map(({ name, value }, at) => `${at === 0 ? '?' : '&'}${new URLSearchParams({ [name]: value })}`)
-    .join('')
-  const url = `${object.protocol.toLowerCase()}://${sampleHost(host)}${port}${start}${query}`
-  const headers = match.headers.map(
-    ({ name, type, value }) => `${name}: ${type === 'RegularExpression' ? regexExample(value) : value}`,
-  )
-  return { url, method: match.method, headers, host, path: path + query, isCanary: false }
+  const isSampled = ({ type, value }: (typeof match.headers)[number]): boolean =>
+    type !== 'RegularExpression' || matchesSample(`^(?:${value})$`, regexExample(value))
+  const pattern = match.pathType === 'RegularExpression' ? `^(?:${path})$` : undefined
+  const isGuess = !matchesRule(url, host, path, pattern) || ![...match.headers, ...match.queryParams].every(isSampled)
+  const label = `${port === undefined ? '' : `:${port}`}${path}${/\?.*/.exec(url)?.[0] ?? ''}`
+  return { url, method, headers, host, path: label, isCanary: false, ...(isGuess && { isGuess }) }
 }
 
 function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream): MapEntryPoint {
@@ -166,11 +201,10 @@ function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream
   return { url, host, path, isCanary: false, isStream: true }
 }
 
-/**
- * Returns the literal start of a path that may be a regex, for use in an example URL: `/v1.0/(.*)` gives `/v1.0/`. A
- * dot without a quantifier is kept, because it also matches itself.
- */
-function literalPrefixOf(path: string): string {
-  const [start = '/'] = path.replaceAll('\\.', '.').split(/\.[*+?{]|[(\\[*+?|^$]/)
-  return start === '' ? '/' : start
+/** If no Service of a controller has the port, as when the controller is not in the input, the verdict is unknown. */
+function configMapEntryPoints({ port, protocol, frontServices }: ConfigMapStream): readonly MapEntryPoint[] {
+  const suffix = `:${port}${protocol === 'UDP' ? '/udp' : ''}`
+  const common = { path: `:${port} ${protocol}`, isCanary: false, isStream: true }
+  if (frontServices.length === 0) return [{ ...common, url: sampleHost('') + suffix, host: '', isGuess: true }]
+  return frontServices.map((key) => ({ ...common, url: `svc/${key}${suffix}`, host: key }))
 }

@@ -1,9 +1,17 @@
 // The page prints the results of the commands' code, whose advice names command-line flags. This file rewords that
 // advice for the page's fields, and for the flags of `kubewire ui`.
 
-const rewordings: readonly (readonly [command: RegExp, page: string])[] = [
+import type { ClusterDocument } from '../cluster-document.ts'
+
+type Rewording = readonly [command: RegExp, page: string]
+
+/** The advice for an input that an environment of kubewire.yaml describes. */
+const environmentRewordings: readonly Rewording[] = [
   [/pass --complete/g, 'set complete: true in kubewire.yaml'],
   [/pass --private (\S+)/g, 'set private: [$1] in kubewire.yaml'],
+]
+
+const rewordings: readonly Rewording[] = [
   [/pass it with --from ADDRESS/g, 'enter its address as the client'],
   [/ask with --from (a Pod|such an address)/g, 'enter $1 as the client'],
   // The page has no field for credentials.
@@ -11,7 +19,7 @@ const rewordings: readonly (readonly [command: RegExp, page: string])[] = [
   [/, or ask with --credentials all/g, ''],
   [/pass it with -H '([^']*)'/g, "enter the header '$1'"],
   [/(put the name in the URL: \S+) --resolve \S+/g, '$1'],
-  [/pass (--[\w-]+=)/g, 'start kubewire ui with $1'],
+  [/pass (--complete|--private|--[\w-]+=)/g, 'start kubewire ui with $1'],
   [/--client pod\/NAMESPACE\/NAME applies/g, 'a client such as pod/NAMESPACE/NAME applies'],
   [/\(--node selects another\)/g, '(the Node field selects another)'],
   [/ \(--node-address\)/g, ''],
@@ -24,12 +32,17 @@ const rewordings: readonly (readonly [command: RegExp, page: string])[] = [
 ]
 
 /** Returns the text with its advice reworded. */
-export function rewordAdvice(text: string): string {
+export function rewordAdvice(text: string, { isEnvironment }: ClusterDocument): string {
   if (!/--|-H /.test(text)) return text
-  return rewordings.reduce((result, [command, page]) => result.replaceAll(command, page), text)
+  return [...(isEnvironment ? environmentRewordings : []), ...rewordings].reduce(
+    (result, [command, page]) => result.replaceAll(command, page),
+    text,
+  )
 }
 
 /** Returns a copy of JSON data in which every string is reworded. */
-export function withPageAdvice<T>(value: T): T {
-  return JSON.parse(JSON.stringify(value), (_, part) => (typeof part === 'string' ? rewordAdvice(part) : part))
+export function withPageAdvice<T>(value: T, document: ClusterDocument): T {
+  return JSON.parse(JSON.stringify(value), (_, part) =>
+    typeof part === 'string' ? rewordAdvice(part, document) : part,
+  )
 }

@@ -1,7 +1,7 @@
 // Builds the summary from which the web UI draws its map of Services and offers autocompletion. The input, a live
 // cluster or manifest files, stays in a Web Worker. The worker sends the page only this much smaller summary.
 
-import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
+import { describeSkipped, isUnreadableInput, printCountAndNames } from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
   compareText,
@@ -124,10 +124,14 @@ function describeMissingInput({ problems, skipped = [] }: ClusterDocument): read
   // The first error of each file, because the others are often its consequences.
   const errors = problems.filter((problem) => isUnreadableInput(problem) && problem.severity === 'error')
   const files = [...groupBy(errors, ({ position }) => position?.file).values()].flatMap((group) => group.slice(0, 1))
+  const unparsed = skipped.flatMap(({ name, hasSyntaxError }) => (hasSyntaxError ? name : []))
   const skippedManifests = skipped.filter(({ reason }) => reason !== 'not-manifest')
   return [
     ...files.slice(0, maxNamedFiles).map(printProblem),
     ...(files.length > maxNamedFiles ? [`${files.length - maxNamedFiles} more files with errors; see Findings`] : []),
+    ...(unparsed.length > 0
+      ? [`skipped files that are not valid YAML: ${printCountAndNames(unparsed, maxNamedFiles)}`]
+      : []),
     ...describeSkipped(skippedManifests, maxNamedFiles),
   ]
 }
@@ -183,7 +187,8 @@ function toMapService(
   entryPoints: readonly MapEntryPoint[],
   slices: readonly EndpointSlice[],
 ): MapService {
-  const { type = 'ClusterIP', clusterIP = '', externalName = '', ports = [] } = service.spec ?? {}
+  const { type = 'ClusterIP', clusterIP = '', externalName = '' } = service.spec ?? {}
+  const ports = service.spec?.ports?.filter(({ port }) => port) ?? []
   const clusterAddress = clusterIP === 'None' ? 'headless' : clusterIP
   return {
     ref: refOf(service, 'Service'),

@@ -92,7 +92,7 @@ it('shows no address or readiness that the files do not state', async () => {
 
 it.each([
   ['/.well-known', '/.well-known'],
-  ['/a\\.b/.*', '/a.b/'],
+  ['/a\\.b/.*', '/a.b/x'],
 ])('asks for the path %s as %s', (written, asked) => {
   const { objects } = readManifests([
     { name: 'a.yaml', text: text.replace('/blog, pathType: Prefix', `'${written}', pathType: ImplementationSpecific`) },

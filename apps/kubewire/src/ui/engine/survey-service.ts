@@ -6,6 +6,7 @@ import { explainAuth, explainVerdict, parseConnectionTarget, type ServiceCallers
 import { keyOf } from '@kubewire/kube-model'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { EngineContext } from './engine-context.ts'
+import type { MapEntryPoint } from './entry-points.ts'
 import { explainArgumentsOf } from './explain-arguments.ts'
 import type { MapService } from './summarize-cluster.ts'
 import { type ExplainTraceRequest, entryPointTrace } from './trace-request.ts'
@@ -26,7 +27,9 @@ export interface EntryPointMark {
 
 /** The callers of a Service, and the verdicts for its entry points from outside. */
 export interface ServiceSurvey extends ServiceCallers {
-  /** In the order of the Service's entry points. */
+  /** The Service's entry points, and the twins whose verdicts differ. */
+  readonly entryPoints: readonly MapEntryPoint[]
+  /** In the order of `entryPoints`. */
   readonly marks: readonly EntryPointMark[]
 }
 
@@ -36,17 +39,28 @@ export async function surveyService(
   { ref, entryPoints }: MapService,
   callers: ServiceCallers,
 ): Promise<ServiceSurvey> {
-  const marks: EntryPointMark[] = []
-  for (const entryPoint of entryPoints) {
+  const markOf = async (entryPoint: MapEntryPoint): Promise<EntryPointMark> => {
     const request = entryPointTrace(ref, entryPoint)
     try {
       const diagnosis = await explainVerdict(context.wholeInput, ...explainArgumentsOf(context.document, request))
-      marks.push(markEntryPoint(context, request, diagnosis))
+      return markEntryPoint(context, request, diagnosis)
     } catch (error) {
-      marks.push({ verdict: 'unknown', summary: messageOf(error) })
+      return { verdict: 'unknown', summary: messageOf(error) }
     }
   }
-  return { ...callers, marks }
+  const marked: { readonly entryPoint: MapEntryPoint; readonly mark: EntryPointMark }[] = []
+  for (const entryPoint of entryPoints) {
+    const mark = await markOf(entryPoint)
+    marked.push({ entryPoint, mark })
+    const { twin } = entryPoint
+    // The other scheme of an Ingress may not be served at all, so it is listed only if it alone lets a client in.
+    if (twin === undefined || (!twin.hasListener && mark.verdict === 'reaches')) continue
+    const twinMark = await markOf(twin)
+    const isMoreOpen = twinMark.verdict === 'reaches' || mark.verdict === 'fails'
+    if (twinMark.verdict !== mark.verdict && (twin.hasListener || isMoreOpen))
+      marked.push({ entryPoint: twin, mark: twinMark })
+  }
+  return { ...callers, entryPoints: marked.map(({ entryPoint }) => entryPoint), marks: marked.map(({ mark }) => mark) }
 }
 
 type Backend = NonNullable<Diagnosis['backends']>[number]
@@ -69,6 +83,10 @@ export function markEntryPoint(
   if (verdict === 'reaches' && !backends.some(isOwn)) {
     const reason = `this request does not arrive at Service ${request.service}, and it is not known whether another does`
     return { verdict: 'unknown', summary: `${summary}, which is not Service ${request.service}`, reason }
+  }
+  if (verdict !== 'reaches' && request.isGuess) {
+    const reason = 'no request is known to match its rule, so this one may miss it'
+    return { verdict: 'unknown', summary: `${reason}; ${summary}`, reason }
   }
   // `backends` covers every alternative, such as each directory or controller that may route the request.
   if (verdict === 'reaches' && hops.some(({ doubtsPath }) => doubtsPath) && !backends.every(isOwn)) {

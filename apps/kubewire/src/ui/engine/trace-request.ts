@@ -49,6 +49,8 @@ export interface ExplainTraceRequest {
   readonly service?: string
   /** For an entry point on the map: which of the Service's own it is, if `to` does not say. */
   readonly via?: 'loadBalancer' | 'nodePort'
+  /** For an entry point on the map: whether `to` may not match its rule. */
+  readonly isGuess?: boolean
 }
 
 /** Any trace that the user can request. */
@@ -58,9 +60,17 @@ export type TraceKind = TraceRequest['kind']
 
 /** Returns the trace that explains an entry point of a Service, from a client on the internet. */
 export function entryPointTrace({ namespace, name }: ObjectRef, entryPoint: MapEntryPoint): ExplainTraceRequest {
-  const { url, method, headers = [], via } = entryPoint
+  const { url, method, headers = [], via, isGuess } = entryPoint
   const to = method === undefined ? url : `${method} ${url}`
-  return { kind: 'explain', from: '', to, headers, service: `${namespace}/${name}`, ...(via && { via }) }
+  return {
+    kind: 'explain',
+    from: '',
+    to,
+    headers,
+    service: `${namespace}/${name}`,
+    ...(via && { via }),
+    ...(isGuess && { isGuess }),
+  }
 }
 
 /** Formats a Pod or workload for `ExplainTraceRequest.from`, such as `deploy/shop/web`. */

@@ -46,7 +46,8 @@ async function traceEndToEnd(context: EngineContext, request: ExplainTraceReques
   const { reason } = service === undefined || from !== '' ? {} : markEntryPoint(context, request, diagnosis)
   if (reason === undefined) return result
   const remarks = [`Its mark on the map: ${reason}`, ...result.remarks]
-  if (diagnosis.verdict !== 'reaches') return { ...result, remarks }
+  if (diagnosis.verdict !== 'reaches')
+    return { ...result, remarks, ...(request.isGuess && { headline: `Not known: ${reason}`, tone: 'plain' }) }
   const mayArrive = diagnosis.backends?.some((backend) => isBackendOf(request, backend))
   const headline = `${mayArrive ? 'May' : 'Does'} not reach Service ${service}: ${diagnosis.hops.at(-1)?.what}`
   return { ...result, headline, tone: 'plain', remarks, assumptions: [] }
@@ -83,7 +84,10 @@ function tracePacket(
   }
 }
 
-async function traceHttpRequest(context: EngineContext, httpRequest: HttpTraceRequest): Promise<TraceResult> {
+async function traceHttpRequest(context: EngineContext, typed: HttpTraceRequest): Promise<TraceResult> {
+  // The URL field may have a method too, as in `GET https://…`.
+  const [, method = typed.method, url = typed.url] = /^([A-Za-z]+) +(\S+)$/.exec(typed.url) ?? []
+  const httpRequest = { ...typed, method: method.toUpperCase(), url }
   const { document, input, objectIndex } = context
   const traced = traceRequest(input, httpRequest, document.flags.ingressOptions)
   const { model, request, otherDiagnosis, explanation } = traced
@@ -111,6 +115,8 @@ function withCommandResult(
     notes,
   }: Explained & { readonly hints: readonly Explanation[]; readonly caveat?: string },
 ): TraceResult {
-  const remarks = [...hints.map(({ what }) => what), ...result.remarks, ...notes]
+  const printHint = ({ where, what }: Explanation): string =>
+    /^(?:hint|why)$/.test(where) ? what : `${where}: ${what}`
+  const remarks = [...hints.map(printHint), ...result.remarks, ...notes]
   return { ...result, headline: result.headline + caveat, remarks, explanation }
 }

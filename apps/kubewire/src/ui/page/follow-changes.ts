@@ -4,9 +4,12 @@
 import type { TokenStore } from './token.ts'
 
 const pollMs = 500
+/** After this time without an answer, the input may have changed unnoticed. */
+const silenceMs = 10_000
 
 const stoppedMessage =
   'kubewire ui does not respond. If it was stopped, start it again and open the URL that it prints.'
+const silentMessage = 'kubewire ui is busy or stopped. The verdicts return with its next answer.'
 const tokenMessage = 'Open the URL that kubewire ui printed, which has a token. This link then works in this browser.'
 
 /**
@@ -24,7 +27,13 @@ export async function pollForChanges(
   let reported: string | undefined
   let hasLoaded = false
   for (;;) {
+    // The request stays open, because the first one may wait for a large cluster to be read.
+    const silence = setTimeout(() => {
+      reported = silentMessage
+      onLost(silentMessage)
+    }, silenceMs - pollMs)
     const reply = await requestGeneration(tokens.candidates(), !hasLoaded)
+    clearTimeout(silence)
     const current = typeof reply === 'string' ? reply : `${reply.token} ${reply.generation}`
     if (current !== reported) {
       reported = current

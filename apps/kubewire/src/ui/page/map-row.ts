@@ -41,7 +41,7 @@ const initialItemLimit = 5
 
 /** Creates the row of a Service. `findings` are the lint findings about that Service. */
 export function createMapRow(service: MapService, findings: readonly FindingRow[], openObject: OpenObject): MapRow {
-  const { ref, type, address, ports, entryPoints } = service
+  const { ref, type, address, ports } = service
   const backends = html('span', {})
   const entryPointsCell = html('td', { class: 'ways' })
   const callersCell = html('td', { class: 'callers' })
@@ -71,6 +71,7 @@ export function createMapRow(service: MapService, findings: readonly FindingRow[
       hasDrawn = true
       drawnSurvey = survey
       backends.textContent = printBackends(service, survey)
+      const { entryPoints } = survey ?? service
       entryPointsCell.replaceChildren(
         drawList(entryPoints.map((entryPoint, at) => drawEntryPoint(ref, entryPoint, survey?.marks[at]))),
       )

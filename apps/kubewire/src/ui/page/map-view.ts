@@ -61,7 +61,11 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
     show: (state) => {
       if (filter.value !== state.filter) filter.value = state.filter
       const isChanged = (key: keyof PageState): boolean => state[key] !== drawnState?.[key]
+      // "Show more" passes the focus on to the first row that it adds.
+      const shownKeys = state.rowLimit > (drawnState?.rowLimit ?? state.rowLimit) ? new Set(rows.keys()) : undefined
       if ((['summary', 'filter', 'rowLimit', 'findings'] as const).some(isChanged)) body.replaceChildren(...draw(state))
+      const [, firstAdded] = (shownKeys && [...rows].find(([key]) => !shownKeys.has(key))) ?? []
+      firstAdded?.element.querySelector('button')?.focus({ preventScroll: true })
       if (state.summary && (isChanged('summary') || isChanged('filter'))) {
         // The diagram shows every matching Service, whereas the table stops at `rowLimit`.
         const { groups } = selectMapRows(state.summary, state.filter, Number.POSITIVE_INFINITY)

@@ -26,9 +26,15 @@ import { createTraceForm } from './trace-form.ts'
 
 let state: PageState = initialPageState
 let isDrawScheduled = false
+/** Where the user left the map, and where the next frame scrolls to. */
+let mapScrollY = 0
+let pendingScrollY: number | undefined
 
 const worker = new Worker('/worker.js', { type: 'module' })
 const send = (request: EngineRequest): void => worker.postMessage(request)
+
+// The browser would restore a position before the view is drawn.
+history.scrollRestoration = 'manual'
 
 const tokens = takeToken()
 const main = byId('main')
@@ -85,7 +91,9 @@ function emit(event: PageEvent): void {
     requestAnimationFrame(draw)
   }
   for (const effect of update.effects) runEffect(effect)
-  if (previousView !== state.view) window.scrollTo(0, 0)
+  if (previousView === state.view) return
+  if (previousView === 'map') mapScrollY = window.scrollY
+  pendingScrollY = state.view === 'map' ? mapScrollY : 0
 }
 
 /** Runs an effect. `go` records the state in the URL fragment. The others are requests to the worker. */
@@ -119,6 +127,8 @@ function draw(): void {
   for (const view of Object.values(views)) view.element.hidden = view !== shown
   shown.show(state)
   dialog.show(state)
+  if (pendingScrollY !== undefined) window.scrollTo(0, pendingScrollY)
+  pendingScrollY = undefined
   if (losesFocus) shown.element.focus({ preventScroll: true })
   restoreFocus()
 }

@@ -32,7 +32,7 @@ export function buildEndToEndResult(from: string, to: string, diagnosis: Diagnos
   const { verdict, summary, hops, assumptions = [] } = diagnosis
   const hopCards = hops.map((hop, at) => hopCard(hop, at, at === hops.length - 1 && verdict === 'reaches'))
   // The summary has the form `VERDICT: DETAIL`.
-  const detail = summary.slice(summary.indexOf(': ') + ': '.length)
+  const detail = printShares(diagnosis) ?? summary.slice(summary.indexOf(': ') + ': '.length)
   return {
     headline: `${verdict === 'reaches' ? 'The configuration allows it' : verdictLabels[verdict]}: ${detail}`,
     tone: toneByVerdict[verdict],
@@ -45,6 +45,13 @@ export function buildEndToEndResult(from: string, to: string, diagnosis: Diagnos
       steps: hops.map(({ stage, what, objects }) => ({ where: cardStyleByStage[stage].label, what, origin: objects })),
     },
   }
+}
+
+/** If Services share the requests, the summary names only the first. The last route hop has all, with their shares. */
+function printShares({ verdict, hops, backends = [] }: Diagnosis): string | undefined {
+  const services = new Set(backends.map(({ service }) => service && printRef(service)))
+  const isShared = verdict === 'reaches' && services.size > 1 && !hops.some(({ doubtsPath }) => doubtsPath)
+  return isShared ? hops.findLast(({ stage }) => stage === 'route')?.what : undefined
 }
 
 function requestCard(from: string, to: string): Card {

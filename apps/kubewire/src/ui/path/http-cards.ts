@@ -93,7 +93,8 @@ function backendCard(id: string, backend: Backend, why: string | undefined): Car
     kind: 'backend',
     label: backend.canary === undefined ? 'backend' : 'canary backend',
     title: backend.name,
-    note: why === undefined ? note : why,
+    // `why` is always about the canary.
+    note: backend.canary === undefined ? note : (why ?? note),
     column: httpColumns.backend,
     detailLines: [
       { text: note, isHighlighted: true },
@@ -136,8 +137,12 @@ export function summarizeDecision(
   const unknownVariables = trace.unknownVariables.filter((name) => name !== 'request_id')
   const variableList = unknownVariables.map((name) => `$${name}`).join(', ')
   const remarks = unknownVariables.length === 0 ? [] : [`only a running nginx knows ${variableList}`]
-  const service = decision.receivingBackends[0]?.backend.service
-  const text = printOutcome(outcome.kind === 'proxy' && service ? { ...outcome, upstream: printRef(service) } : outcome)
+  const upstream = decision.receivingBackends
+    .map(({ backend: { name, service }, probability }) =>
+      [service ? printRef(service) : name, probability < 1 ? `(${printPercent(probability)})` : []].flat().join(' '),
+    )
+    .join(' or ')
+  const text = printOutcome(outcome.kind === 'proxy' && upstream ? { ...outcome, upstream } : outcome)
   const headline = `${text.charAt(0).toUpperCase()}${text.slice(1)}`
   const undecided = findUndecided(trace)
   if (undecided !== undefined) return { headline, tone: 'plain', remarks: [printUndecided(undecided), ...remarks] }

@@ -3,7 +3,7 @@
 
 import * as crypto from 'node:crypto'
 import { type Input, lint } from '@kubewire/analysis'
-import { inputProblemFindings, isAnalysedKind, selectInput } from '@kubewire/analysis/internal'
+import { checkPrivateEntries, inputProblemFindings, isAnalysedKind, selectInput } from '@kubewire/analysis/internal'
 import { createKeyMatcher } from '@kubewire/nginx-gen'
 import { UsageError } from '../../exit-code.ts'
 import { type InputValues, inputPathsOf, readFiles } from '../../input/read-input.ts'
@@ -18,7 +18,7 @@ import type { ReadDocument } from './ui-source.ts'
  * @throws UsageError when both files and a cluster are named. Errors from reading the input are passed on.
  */
 export async function readClusterDocument(
-  values: InputValues,
+  values: InputValues & { readonly complete?: boolean; readonly private?: readonly string[] },
   flags: DocumentFlags,
   output: Output,
 ): Promise<ReadDocument & Pick<Input, 'readPaths'>> {
@@ -42,8 +42,9 @@ export async function readClusterDocument(
   const document = {
     source: isCluster ? clusterName : (values.environment?.name ?? paths.join(', ')),
     isCluster,
-    ...(values.environment?.complete && { isComplete: true }),
-    ...(values.environment?.private && { private: values.environment.private }),
+    isEnvironment: values.environment !== undefined,
+    ...(values.complete && { isComplete: true }),
+    private: checkPrivateEntries(values.private ?? []),
     // `objects` has the kinds that the DNS, proxy and ingress libraries read, and `others` the rest, such as workloads.
     objects: redacted.filter(isAnalysedKind),
     others: redacted.filter((object) => !isAnalysedKind(object)),

@@ -31,6 +31,7 @@ export function printFragment(pageLocation: PageLocation): string {
       for (const header of traceRequest.headers ?? []) add('header', header)
       add('service', traceRequest.service ?? '')
       add('via', traceRequest.via ?? '')
+      add('guess', traceRequest.isGuess ? 'true' : '')
       break
     case 'name':
       add('name', traceRequest.name)
@@ -101,5 +102,6 @@ function parseExplainFields(fields: URLSearchParams): ExplainTraceRequest {
     ...(headers.length > 0 && { headers }),
     ...(service && { service }),
     ...((via === 'loadBalancer' || via === 'nodePort') && { via }),
+    ...(fields.has('guess') && { isGuess: true }),
   }
 }

@@ -212,7 +212,7 @@ function nameLine({ ref, called: [firstPortGroup] }: SurveyedService): BoxLine {
 
 function entryPointLines({ ref, entryPoints, marks }: SurveyedService): readonly BoxLine[] {
   return entryPoints.map((entryPoint, at) => ({
-    text: `${entryPoint.host || 'any host'}${entryPoint.path}`,
+    text: `${entryPoint.host || 'any host'}${entryPoint.path}${entryPoint.isCanary ? ' (canary)' : ''}`,
     verdict: marks[at]?.verdict ?? 'unknown',
     connection: entryPointTrace(ref, entryPoint),
   }))

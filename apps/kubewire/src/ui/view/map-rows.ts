@@ -45,7 +45,7 @@ function matchesWords({ ref, type, address, ports, entryPoints }: MapService, wo
     type,
     address,
     ...ports,
-    ...entryPoints.map(({ url, host }) => `outside ${url} ${host}`),
+    ...entryPoints.map(({ url, host, addresses = [] }) => `outside ${url} ${host} ${addresses.join(' ')}`),
   ]
   const text = texts.join('\n').toLowerCase()
   return words.every((word) => text.includes(word))

@@ -17,6 +17,8 @@ export interface ServedPath {
   /** Empty if the rule matches any host. */
   readonly host: string
   readonly path: string
+  /** True if nginx matches the path as a regular expression. */
+  readonly isRegex?: boolean
   /** The field path of the Ingress rule. */
   readonly field: string
   /** The name of the backend Service, or undefined for another kind of backend. */
@@ -84,6 +86,7 @@ function createModelPathLister({ snapshot, translation: { value: model } }: Infe
         ingress,
         host: name,
         path: route.rulePath,
+        isRegex: route.match === 'regex',
         field: rule?.field ?? field,
         service: rule?.backend?.service?.name ?? route.serviceName,
         isCanary,

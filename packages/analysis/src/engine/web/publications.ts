@@ -82,7 +82,7 @@ export function sampleUrl(scheme: string, host: string, path: string, port?: num
  * Returns a host name that matches a rule's host. An invalid host, such as one with an unexpanded variable, gives
  * `any.invalid`.
  */
-function sampleHost(host: string): string {
+export function sampleHost(host: string): string {
   const name = host.replace(/^\*\./, 'any.')
   return name.length < 254 && /^(?:[\w-]{1,63}\.)*[a-z][\w-]{0,62}$/.test(name) ? name : 'any.invalid'
 }
@@ -184,7 +184,7 @@ function assumedListener({ object, routes }: ServedRule['listener']): ListenerAd
   return { protocol: port === 443 || /https|websecure|tls/.test(object.name) ? 'HTTPS' : 'HTTP', port }
 }
 
-function sampleRequestFor({ hostname, match }: ServedRule, listener: ListenerAddress): Question {
+export function sampleRequestFor({ hostname, match }: ServedRule, listener: ListenerAddress): Question {
   const printPairs = (matches: typeof match.headers, separator: string): readonly string[] =>
     matches.map(
       ({ name, value, type }) => `${name}${separator}${type === 'RegularExpression' ? regexExample(value) : value}`,

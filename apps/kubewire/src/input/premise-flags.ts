@@ -1,0 +1,10 @@
+// The flags with which the user states what the files do not show. An environment of kubewire.yaml has the same settings.
+
+export const premiseFlags = {
+  complete: { kind: 'bool', default: false, help: 'the files are the whole cluster: what they lack does not exist' },
+  private: {
+    kind: 'array',
+    default: [],
+    help: 'a class, gateway/NAMESPACE/NAME or svc/NAMESPACE/NAME whose address is private; may be repeated',
+  },
+} as const
