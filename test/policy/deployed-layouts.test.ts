@@ -1,16 +1,16 @@
 // `init`, `test` and `lint` on repositories as teams lay them out.
 
+import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { isInstalled } from '../../packages/manifests/src/workspace.ts'
 import { seeded } from '../differential/seeded.ts'
 import { kubewire, writeFiles } from './workflow/generated-workflow.ts'
 import { layouts, printManifests, withDeployingFiles } from './workflow/layouts.ts'
 import { application } from './workflow/seeded-cluster.ts'
 
-const hasRenderers = ['helm', 'kubectl'].every(isInstalled)
+const hasRenderers = ['helm', 'kubectl'].every((program) => spawnSync(program, ['--help']).status === 0)
 const ci = ['--ci', `--install-from=https://example.org/a#${'0'.repeat(40)}`]
 
 function createRepository(files) {

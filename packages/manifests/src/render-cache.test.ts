@@ -1,11 +1,11 @@
+import { createHash } from 'node:crypto'
 import { expect, it } from 'vitest'
-import { loadEnvironment } from '../../packages/manifests/src/environments/load-environment.ts'
-import { chartFiles, fluxKustomization, service } from '../../packages/manifests/src/fixtures/objects.ts'
-import { withTempRepository } from '../../packages/manifests/src/fixtures/repository.ts'
-import { startCached } from '../../packages/manifests/src/render-cache.ts'
-import { UnstableFields } from '../../packages/manifests/src/unstable/unstable-fields.ts'
-import { createWorkspace, isInstalled } from '../../packages/manifests/src/workspace.ts'
-import { forSeeds } from './for-seeds.ts'
+import { loadEnvironment } from './environments/load-environment.ts'
+import { chartFiles, fluxKustomization, service } from './fixtures/objects.ts'
+import { withTempRepository } from './fixtures/repository.ts'
+import { startCached } from './render-cache.ts'
+import { UnstableFields } from './unstable/unstable-fields.ts'
+import { createWorkspace, isInstalled } from './workspace.ts'
 
 it('starts a program once for equal inputs, but again after a failure', () => {
   const workspace = createWorkspace(new UnstableFields())
@@ -57,16 +57,15 @@ function render(changed, word, unstableFields) {
   })
 }
 
-it.runIf(['helm', 'kubectl'].every(isInstalled))('a comparison renders each edit as a fresh run does', () =>
-  forSeeds(async (random) => {
-    const comparison = new UnstableFields()
-    const unchanged = render('', '', comparison)
-    const order = parts.map((part) => ({ part, rank: random.next() })).sort((a, b) => a.rank - b.rank)
-    for (const { part } of order) {
-      const word = random.pick(['x', 'y', 'z'])
-      const objects = render(part, word, comparison)
-      expect(objects, part).not.toEqual(unchanged)
-      expect(objects, part).toEqual(render(part, word))
-    }
-  }),
-)
+it.runIf(['helm', 'kubectl'].every(isInstalled))('a comparison renders each edit as a fresh run does', () => {
+  const seed = process.env['KUBEWIRE_SEED'] ?? '1'
+  const rankOf = (part) => createHash('sha256').update(`${seed} ${part}`).digest().readUInt16BE()
+  const comparison = new UnstableFields()
+  const unchanged = render('', '', comparison)
+  for (const part of parts.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+    const word = `x${rankOf(part) % 3}`
+    const objects = render(part, word, comparison)
+    expect(objects, part).not.toEqual(unchanged)
+    expect(objects, part).toEqual(render(part, word))
+  }
+})
