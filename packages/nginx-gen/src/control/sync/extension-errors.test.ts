@@ -75,6 +75,17 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     expect([versions(world), world.pipeline.extension === next]).toEqual([served, isReplaced])
     expect(messages(world)).toHaveLength(1)
   })
+
+  it.each([
+    { host: 'a.example.org', protective: true, version: 'wanted' },
+    { host: 'b.example.org', protective: true, version: 'closed' },
+    { host: 'a.example.org', protective: false, version: undefined },
+  ])('keeps a version that may protect a shared host: $host, $protective', async ({ host, protective, version }) => {
+    const ingresses = [site('a', bad), site('b', undefined, { host, path: '/b' })]
+    const world = await start(docsExtension(step, { toHost: String, protective }), ingresses)
+    await install(world, docsExtension(step, { protective }))
+    expect(versions(world)).toEqual({ a: version, b: 'wanted' })
+  })
 })
 
 let reads = 0

@@ -4,6 +4,7 @@
 // The "extension" is a user's module that adds to the configuration (flag `--extension`). If an update throws with a
 // new extension, or the caller finds that it fails `nginx -t`, the last extension that nginx accepted is restored.
 
+import { annotationTextsOf } from '../../read/protections/declared.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
 import type { QuarantineEntry } from '../quarantine/quarantine.ts'
@@ -109,19 +110,44 @@ export class PipelineUpdater {
     }
   }
 
-  /** A new version of the extension that throws for several served Ingresses is more likely at fault than they are. */
+  /**
+   * A new version of the extension that throws for several served Ingresses is more likely at fault than they are. One
+   * Ingress is enough if its rejection could remove a protection from others.
+   */
   #throwIfExtensionDropsIngresses(): void {
     const { quarantine, settings } = this.#pipeline
     if (this.unacceptedExtension() === undefined || quarantine.lastGood.extension === undefined) return
     const ofRender = quarantine
       .list('ingress')
-      .flatMap(({ rejectedVersions }) => rejectedVersions)
-      .flatMap(({ version, extension, reason }) => (version === 'last-good' && extension !== undefined ? reason : []))
-    const ofResolve = [...quarantine.lastGood.ingresses.values()].flatMap(
-      (ingress) =>
-        settings.ingressReader(ingress, true).problems.find(({ code }) => code === 'NGX_EXTENSION')?.message ?? [],
+      .flatMap(({ key, rejectedVersions }) =>
+        rejectedVersions.flatMap(({ version, extension, reason }) =>
+          version === 'last-good' && extension !== undefined ? { key, message: reason } : [],
+        ),
+      )
+    const ofResolve = [...quarantine.lastGood.ingresses].flatMap(([key, ingress]) => {
+      const problem = settings.ingressReader(ingress, true).problems.find(({ code }) => code === 'NGX_EXTENSION')
+      return problem === undefined ? [] : { key, message: problem.message }
+    })
+    const [first, ...others] = [...ofRender, ...ofResolve]
+    if (first === undefined) return
+    if (others.length > 0) throw new Error(`it throws for ${others.length + 1} served Ingresses: ${first.message}`)
+    if (this.#mayProtectSharedHost(first.key))
+      throw new Error(`it throws for the Ingress ${first.key}, which may protect a shared host: ${first.message}`)
+  }
+
+  /** A protective annotation can apply to whole hosts (`inServer`), whereas a closed version closes only its paths. */
+  #mayProtectSharedHost(key: string): boolean {
+    const { quarantine, settings } = this.#pipeline
+    const { ingresses, extension } = quarantine.lastGood
+    const served = settings.ingressReader(ingresses.get(key), true)
+    const texts = annotationTextsOf(served.ingress, settings.context.options)
+    const isProtected = extension?.families?.some(({ annotations }) =>
+      annotations.some(({ protective, names }) => protective && names.some((name) => texts.has(name))),
     )
-    const messages = [...ofRender, ...ofResolve]
-    if (messages.length > 1) throw new Error(`it throws for ${messages.length} served Ingresses: ${messages[0]}`)
+    if (!isProtected) return false
+    return [...ingresses].some(
+      ([otherKey, other]) =>
+        otherKey !== key && settings.ingressReader(other, true).hosts.some((host) => served.hosts.includes(host)),
+    )
   }
 }
