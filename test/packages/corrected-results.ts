@@ -50,6 +50,13 @@ export const correctedKinds: readonly CorrectedKind[] = [
     ],
     reason: 'A placeholder is substituted before the object is applied, so its text denies no client.',
   },
+  {
+    name: 'label that another product may select by',
+    wrongIn: beforePremises,
+    withoutTrigger: triggers.withoutServiceLabels,
+    directions: [{ subjects: ['diff'], asked: 'a Service gets other labels', wrong: ['exit 0'], right: ['exit 1'] }],
+    reason: 'Address pools, meshes and service registries select Services by their labels.',
+  },
 ]
 
 /**

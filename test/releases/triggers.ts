@@ -19,3 +19,7 @@ export function withoutPlaceholders(object: Fields): Fields | undefined {
   if (object['kind'] === 'NetworkPolicy' && hasPlaceholder('', object)) return undefined
   return withoutEntries(withoutEntries(object, 'metadata.annotations', hasPlaceholder), 'data', hasPlaceholder)
 }
+
+export function withoutServiceLabels(object: Fields): Fields {
+  return object['kind'] === 'Service' ? withoutEntries(object, 'metadata', (key) => key === 'labels') : object
+}

@@ -34,7 +34,7 @@ import { unrenderedOnlyIn } from './samples/workloads.ts'
 import { applicationSettingChanges } from './uncompared/application-settings.ts'
 import { describeUncertainCertificates } from './uncompared/certificates.ts'
 import { titledListLines } from './uncompared/changed-values.ts'
-import { cachedUncomparedChanges } from './uncompared/uncompared.ts'
+import { cachedUncomparedChanges, findUnjudgedChanges } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
 /**
@@ -72,11 +72,13 @@ export function diff(
   )
   const uncoveredLines = titledListLines('objects with several definitions that differ', uncoveredObjects)
   const environmentUncertainties = environments.flatMap(({ result }) => result.uncertainties)
+  const unjudged = findUnjudgedChanges(inputs)
   const uncomparedChanges = [
     ...new Set([
       ...uncoveredLines,
       ...mainUncertainties,
       ...cachedUncomparedChanges(inputs).mayAffectAccess,
+      ...unjudged.mayAffectAccess,
       ...environmentUncertainties,
     ]),
   ]
@@ -86,7 +88,15 @@ export function diff(
     ...Object.fromEntries(sections),
     ...(suggestedValues.length > 0 && { uncomparedValues: [...new Set(suggestedValues)] }),
     hasChanges: mainResult.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
-    notCompared: [...new Set([...uncoveredLines, ...mainResult.notCompared, ...environmentUncertainties])],
+    notCompared: [
+      ...new Set([
+        ...uncoveredLines,
+        ...mainResult.notCompared,
+        ...unjudged.mayAffectAccess,
+        ...unjudged.harmless,
+        ...environmentUncertainties,
+      ]),
+    ],
     hasUncomparedChanges,
     ...(hasUncomparedChanges && { uncomparedChanges }),
   }

@@ -10,6 +10,10 @@ const reasonByTitle = new Map([
     'settings of proxies and network plugins that differ',
     'Kubewire does not evaluate the settings of this proxy or network plugin',
   ],
+  [
+    'labels that other policies may select by that differ',
+    'A policy that Kubewire does not evaluate may select by this label',
+  ],
   ['fields that are not evaluated that differ', 'Kubewire does not evaluate this field'],
   [
     'objects that charts render for other APIs that differ',

@@ -1,8 +1,9 @@
 // Pairs a workload that only the new side has with its *predecessor*: a workload that only the old side has, and that
-// was behind the same Service or had the same name. So a workload is compared across a rename or a change of kind.
+// was behind the same Service or had the same name or labels. So a workload is compared across a rename or a change of kind.
 
 import { groupBy, keyOf, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
+import { digestOf } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { podIndex } from '../../input/pod-index.ts'
@@ -38,7 +39,7 @@ export function workloadSidesOf([before, after]: readonly [Input, Input]): Workl
   return [{ ...oldIndex, podsByWorkload }, workloadIndexOf(after)]
 }
 
-/** A workload, with its `namespace/name` or with a Service that selects it. */
+/** A workload, with its `namespace/name`, its labels or a Service that selects it. */
 interface Place {
   readonly place: string
   readonly name: string
@@ -59,5 +60,8 @@ function placesOfWorkloadsOnlyIn({ objects, snapshot }: Input, other: Input): re
     if (Object.keys(matchLabels).length === 0) return []
     return placesOf(pods.select(service.metadata?.namespace, { matchLabels }), `Service ${keyOf(service)}`)
   })
-  return [...byOwnName, ...byService]
+  const byLabels = byOwnName
+    .filter(({ pod }) => Object.keys(pod.labels).length > 0)
+    .map((one) => ({ ...one, place: digestOf([one.pod.namespace, one.pod.labels]) }))
+  return [...byOwnName, ...byLabels, ...byService]
 }

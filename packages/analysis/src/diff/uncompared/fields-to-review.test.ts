@@ -6,10 +6,11 @@ import { object } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
 import { classifyChangedTemplates } from './changed-templates.ts'
 import { harmlessFields, judgedFields, pathsOf } from './field-tables.ts'
-import { findUncomparedChanges } from './uncompared.ts'
+import { findUncomparedChanges, findUnjudgedChanges } from './uncompared.ts'
 
 const empty = toInput([])
-const differs = (sides) => findUncomparedChanges(sides).mayAffectAccess.length > 0
+const differs = (sides) =>
+  [findUncomparedChanges, findUnjudgedChanges].some((find) => find(sides).mayAffectAccess.length > 0)
 const unread = (print) => (objects) =>
   classifyChangedTemplates(...objects.map((one) => [{ id: 'templates/a.yaml', text: print(one), hasOutput: false }]))
     .mayAffectAccess.length > 0

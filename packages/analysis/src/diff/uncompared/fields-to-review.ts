@@ -24,7 +24,7 @@ export const isWorkloadKind = (kind = ''): boolean => workloadKinds.has(kind) ||
 export const isMeshKey = (key: string): boolean => /istio|linkerd|kuma\.io|cilium/.test(key)
 
 /** Reports whether a label or annotation belongs to a tool that does not affect networking. */
-export function isToolKey(key: string): boolean {
+function isToolKey(key: string): boolean {
   const domain = `.${key.slice(0, Math.max(0, key.indexOf('/')))}`
   return key === namespaceNameLabel || toolPrefixes.some((prefix) => domain.endsWith(`.${prefix}`))
 }

@@ -111,30 +111,18 @@ it.each([
     'Service x',
     ' [external-dns.alpha.kubernetes.io/hostname]',
   ],
-  [
-    'mesh injection by a label',
-    (n) => namespace({ 'istio-injection': n }),
-    'Namespace shop',
-    ' [metadata.labels.istio-injection]',
-  ],
+  ['mesh injection by a label', (n) => namespace({ 'istio-injection': n }), 'Namespace shop istio-injection'],
   [
     'mesh injection by an annotation',
     (n) => namespace({}, { 'linkerd.io/inject': n }),
-    'Namespace shop',
-    ' [metadata.annotations["linkerd.io/inject"]]',
+    'Namespace shop linkerd.io/inject',
   ],
   [
     'a label that a Cilium policy selects',
     (n) => [cilium, deployment('x', { labels: { 'x.test/world': n } })],
-    'Deployment x',
-    ' [spec.template.metadata.labels["x.test/world"]]',
+    'Deployment x x.test/world',
   ],
-  [
-    'a label of a Namespace that a policy selects',
-    (n) => [byTeam, namespace({ team: n })],
-    'Namespace shop',
-    ' [metadata.labels.team]',
-  ],
+  ['a label of a Namespace that a policy selects', (n) => [byTeam, namespace({ team: n })], 'Namespace shop team'],
 ])('names %s if it has changed, and only then', (_, of, name, paths = '') => {
   expect(differing(of)).toEqual([expect.stringContaining(`1 (${name} (changed)${paths}`)])
   expect(differing(() => of('1'))).toEqual([])
@@ -178,9 +166,7 @@ it.each([
   [
     'annotations of what carries no traffic',
     (n) =>
-      [deployment('x'), custom('v1 ServiceAccount'), configMap('x', {})].map((one) =>
-        annotated(one, { 'x.test/a': n }),
-      ),
+      [deployment('x'), custom('v1 ServiceAccount'), namespace({})].map((one) => annotated(one, { 'x.test/a': n })),
   ],
   [
     'a label that nothing selects',

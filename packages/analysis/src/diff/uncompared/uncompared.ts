@@ -16,7 +16,7 @@ import { toWholeContentDigest } from './not-modelled.ts'
 import { vendorAnnotationChanges } from './object-values.ts'
 import { nameWithoutVersion } from './remote-bases.ts'
 import { temporaryHookDigests } from './temporary-hooks.ts'
-import { compareUnjudgedFields, otherApiChanges, uncheckedNames } from './unjudged-fields.ts'
+import { compareUnjudgedFields, otherApiChanges, selectedLabelChanges, uncheckedNames } from './unjudged-fields.ts'
 
 /**
  * The parts of an input that are compared as text and not simulated, keyed by their title in the report. Each function
@@ -71,7 +71,7 @@ export function findUncomparedChanges([before, wholeAfter]: readonly [Input, Inp
       title,
       ...compareDigests(digestsIn(before, allObjects), digestsIn(after, allObjects), before.harmlessValues),
     })),
-    { title: 'fields that are not evaluated', ...compareUnjudgedFields(before, after, scope) },
+    { title: 'labels that other policies may select by', ...selectedLabelChanges(before, after, scope) },
     { title: 'objects that charts render for other APIs', ...compareDigests(...guardedDigests(before, after)) },
     { title: 'annotations that other controllers act on', ...vendorAnnotationChanges(before, after) },
     { title: 'temporary hooks', ...compareDigests(...temporaryHookDigests(before, after)) },
@@ -97,6 +97,21 @@ export function findUncomparedChanges([before, wholeAfter]: readonly [Input, Inp
       ...templates.harmless,
     ],
     suggestedHarmlessPaths: changes.flatMap(({ suggestedHarmlessPaths }) => suggestedHarmlessPaths),
+  }
+}
+
+/**
+ * Returns the report lines for the edited fields that the simulation does not judge. The diffs of single components
+ * omit them, because they list what changes in their own output.
+ */
+export function findUnjudgedChanges([before, wholeAfter]: readonly [Input, Input]): ChangedValues {
+  const [after] = splitByListed(wholeAfter, before.wasAskedFor)
+  const scope = buildFieldScope([...before.objects, ...wholeAfter.objects], { isSimulated: true })
+  const { mayAffectAccess, harmless } = compareUnjudgedFields(before, after, scope)
+  return {
+    mayAffectAccess: titledListLines('fields that are not evaluated that differ', mayAffectAccess),
+    harmless: titledListLines('fields that are declared harmless', harmless),
+    suggestedHarmlessPaths: [],
   }
 }
 

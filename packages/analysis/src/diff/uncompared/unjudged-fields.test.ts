@@ -17,6 +17,7 @@ import {
   withMetadata,
 } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
+import { diffDns, diffProxy } from '../diff.ts'
 import { diff } from '../diff-all.ts'
 import { failingSections } from '../report/network-diff.ts'
 
@@ -62,9 +63,9 @@ it.each([
     'a Namespace loses a label, and its Gateway is elsewhere',
     [farRoute, namespace('shop', { access: 'a' })],
     [farRoute, namespace('shop')],
-    'metadata.labels.access',
+    'Namespace shop access',
   ],
-  ['such a Namespace is deleted', [farRoute, namespace('shop', { access: 'a' })], farRoute, 'metadata.labels.access'],
+  ['such a Namespace is deleted', [farRoute, namespace('shop', { access: 'a' })], farRoute, 'Namespace shop access'],
   [
     'another Namespace takes a mesh label',
     ...['a', 'b'].map((name) => namespace(name, { 'istio-injection': 'enabled' })),
@@ -164,6 +165,11 @@ it.each([
   ],
 ])('passes if %s', (_, before, after) => {
   expect(sectionsOf(before, after)).toEqual([])
+})
+
+it('leaves such a field out of the diffs of single components', () => {
+  const sides = ['192.0.2.1', '192.0.2.2'].map((address) => [service('web'), endpointSlice('web', [address])])
+  expect([diff, diffDns, diffProxy].map((one) => one(...sides).hasUncomparedChanges)).toEqual([true, false, false])
 })
 
 describe('harmlessValues', () => {
@@ -282,6 +288,11 @@ describe('a workload that is renamed or changes its kind', () => {
 
   it('is compared with its namesake without a Service', () => {
     expect(sectionsOf([...around, before], [...around, workload('DaemonSet', 'web', { app: 'web' })])).toEqual(['cut'])
+  })
+
+  it('passes with a mesh label and without a Service, if its labels stay', () => {
+    const sides = ['a', 'b'].map((name) => workload('Deployment', name, { app: 'web', 'istio.io/rev': 'a' }))
+    expect(sectionsOf(...sides)).toEqual([])
   })
 
   it('is reported if it gains the label', () => {

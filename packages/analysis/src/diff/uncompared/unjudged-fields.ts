@@ -3,15 +3,17 @@
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf, withApiDefaults } from '@kubewire/kube-model/infer'
 import { isAnalysedKind } from '../../input/api-versions.ts'
-import { digestOf, leafDigests } from '../../input/digest.ts'
+import { digestOf, fieldPath, leafDigests } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { templateOf } from '../../input/known-pods.ts'
 import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
+import { namespaceNameLabel } from '../../policy/network-policy.ts'
 import { uniqueByJsonKey } from '../samples/clients.ts'
 import { predecessorsOf } from '../samples/predecessors.ts'
 import { type ChangedValues, compareDigests, type DigestsByPath, type NamedDigests } from './changed-values.ts'
 import { type FieldScope, fieldsToReview, isMeshKey } from './fields-to-review.ts'
+import { toWholeContentDigest } from './not-modelled.ts'
 import { compareObjectValues, type ObjectValues } from './object-values.ts'
 
 /** Compares the objects of other APIs. */
@@ -34,10 +36,23 @@ export function otherApiChanges(before: Input, after: Input, scope: FieldScope):
 
 /** Returns the names of the objects that need review if a cluster was not asked for their current version. */
 export function uncheckedNames({ objects }: Input, scope: FieldScope): readonly string[] {
-  return objects.filter((one) => hasUnsimulatedEffect(one) || '' in selectedValuesOf(one, scope)).map(printObjectRef)
+  return objects.filter((one) => hasUnsimulatedEffect(one) || selectedKeysOf(one, scope).length > 0).map(printObjectRef)
 }
 
-/** Compares the fields of simulated objects that the simulation does not judge. */
+/** Compares the labels by which a mesh or a policy tells Namespaces or Pods apart. `harmlessValues` exempts none. */
+export function selectedLabelChanges(before: Input, after: Input, scope: FieldScope): ChangedValues {
+  const successors = groupBy(predecessorsOf(before)(after), ([, predecessor]) => predecessor)
+  const digestsOf = ({ objects }: Input): readonly NamedDigests[] =>
+    objects.flatMap((object) =>
+      selectedKeysOf(object, scope).flatMap(({ key, value }) => {
+        const names = successors.get(printObjectRef(object))?.map(([name]) => name) ?? [printObjectRef(object)]
+        return names.map((name) => toWholeContentDigest([`${name} ${key}`, value]))
+      }),
+    )
+  return compareDigests(digestsOf(before), digestsOf(after))
+}
+
+/** Compares the other fields of simulated objects that the simulation does not judge. */
 export function compareUnjudgedFields(before: Input, after: Input, scope: FieldScope): ChangedValues {
   const [oldByName, newByName] = [simulatedByName(before), simulatedByName(after)]
   const predecessors = predecessorsOf(before)(after)
@@ -86,7 +101,7 @@ function pairDigests(
     reviewedDigestsOf(changesKind ? withOnlyPods(object) : withApiDefaults(object), scope)
   const newDigests = definitions[1].map(digestsOf)
   // A cluster adds defaults and the marks of its controllers, so a field that the files do not set is left out.
-  const isCompared = (path: string): boolean => !isLive || path === '' || newDigests.some((values) => path in values)
+  const isCompared = (path: string): boolean => !isLive || newDigests.some((values) => path in values)
   const oldDigests = definitions[0].map((object) => filterPaths(digestsOf(object), isCompared))
   // A further definition that equals another is no edit.
   const named = (all: readonly DigestsByPath[]): readonly NamedDigests[] =>
@@ -106,26 +121,33 @@ function withOnlyPods(workload: KubeObject): KubeObject {
 function digestsOfAddedOrRemoved(object: KubeObject, scope: FieldScope): DigestsByPath {
   if (object.kind === 'Pod') return {}
   const counts = (path: string): boolean =>
-    path === '' || object.kind?.startsWith('Endpoint') || /\bmetadata\.(?:labels|annotations(?!.*\/hook"))/.test(path)
+    object.kind?.startsWith('Endpoint') || /\bmetadata\.(?:labels|annotations(?!.*\/hook"))/.test(path)
   return filterPaths(reviewedDigestsOf(object, scope), counts)
 }
 
 function reviewedDigestsOf(object: KubeObject, scope: FieldScope): DigestsByPath {
-  return { ...leafDigests(fieldsToReview(object, scope)), ...selectedValuesOf(object, scope) }
+  const selected = new Set(selectedKeysOf(object, scope).map(({ path }) => path))
+  return filterPaths(leafDigests(fieldsToReview(object, scope)), (path) => !selected.has(path))
 }
 
-/**
- * Returns a digest of the labels and annotations by which a mesh or a policy tells a Namespace or Pods apart. It has
- * the empty path, which `harmlessValues` cannot exempt.
- */
-function selectedValuesOf(object: KubeObject, { maySelectBy }: FieldScope): DigestsByPath {
-  const owner = object.kind === 'Namespace' ? object : object.kind === 'Pod' ? undefined : podTemplateOf(object)
-  const { labels = {}, annotations = {} } = owner?.metadata ?? {}
-  const values = [
-    ...Object.entries(labels).filter(([key]) => isMeshKey(key) || maySelectBy(key, object)),
-    ...Object.entries(annotations).filter(([key]) => isMeshKey(key)),
-  ]
-  return values.length === 0 ? {} : { '': digestOf(values.sort()) }
+/** Returns the labels of a Namespace or Pod template that a selector may use, and the annotations of a mesh. */
+function selectedKeysOf(
+  object: KubeObject,
+  { maySelectBy }: FieldScope,
+): readonly { readonly path: string; readonly key: string; readonly value: unknown }[] {
+  const isNamespace = object.kind === 'Namespace'
+  const { metadata } = (isNamespace ? object : object.kind !== 'Pod' && podTemplateOf(object)) || {}
+  return (['labels', 'annotations'] as const).flatMap((field) =>
+    Object.entries(metadata?.[field] ?? {})
+      .filter(
+        ([key]) => isMeshKey(key) || (field === 'labels' && key !== namespaceNameLabel && maySelectBy(key, object)),
+      )
+      .map(([key, value]) => ({
+        path: fieldPath(`${isNamespace ? '' : 'spec.template.'}metadata.${field}`, key),
+        key,
+        value,
+      })),
+  )
 }
 
 function filterPaths(digests: DigestsByPath, isKept: (path: string) => boolean): DigestsByPath {
