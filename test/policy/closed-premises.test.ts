@@ -78,6 +78,8 @@ describe("a controller's Service", () => {
     ["a cloud's key and another class", { annotations: azure, service: { loadBalancerClass: 'a.test/lb' } }, /private/],
     ['a pool', { annotations: { 'metallb.io/address-pool': 'lan' } }, /private/],
     ['a variable', { annotations: { 'metallb.io/loadBalancerIPs': variable('IP') } }, /private/],
+    ['a private external IP', { service: { externalIPs: ['10.0.0.5'] } }, /private: \['svc\//],
+    ['a public external IP beside it', { service: { externalIPs: ['10.0.0.5', '192.0.2.7'] } }, fails],
     ['both scopes', { annotations: { ...azure, [awsScheme]: 'internet-facing' } }, /both a public and/],
   ])('with %s', async (_, installation, expected) => {
     expect(await isolation([front(installation), internal])).toMatch(expected)
@@ -296,6 +298,8 @@ describe('a login of nginx', () => {
   const through = site({ ...login, 'ssl-passthrough': 'true' })
   it.each([
     ['a value for which ingress-nginx skips it', [front(), faulty], /auth-request-redirect/],
+    ['a sign-in URL that it ignores', [front(), site({ ...login, 'auth-signin': 'https://a.test/?rd=%2F' })], holds],
+    ['keepalive that it cannot use', [front(), site({ ...login, 'auth-keepalive': '10' })], holds],
     ['that value on ingress-ts', [front({ name: 'ingress-ts' }), faulty], holds],
     ['passthrough and unknown flags', [through], /pass TLS through/],
     [
@@ -320,6 +324,7 @@ describe.each(['Flux', 'Argo CD'])('an unrendered release of %s', (tool) => {
   const node = object('v1 Node', undefined, 'one', {
     status: { addresses: [{ type: 'ExternalIP', address: '192.0.2.1' }] },
   })
+  const limitedTo = (range) => of({ ...named, service: { loadBalancerSourceRanges: [range] } })
   const onlyBalancer = { annotations: azure, allocateLoadBalancerNodePorts: false }
   it.each([
     ['the policy Cluster', [of({}), site(lan)], /externalTrafficPolicy: Local/],
@@ -347,6 +352,14 @@ describe.each(['Flux', 'Argo CD'])('an unrendered release of %s', (tool) => {
       [of({ ...named, service: { loadBalancerIP: '10.0.0.5' } }), site({}, 'internal')],
       holds,
     ],
+    [
+      'a public external IP',
+      [of({ service: { annotations: azure, externalIPs: ['192.0.2.7'] } }), site()],
+      /192\.0\.2\.7/,
+    ],
+    ['a private external IP', [of({ service: { annotations: azure, externalIPs: ['10.0.0.5'] } }), site()], holds],
+    ['source ranges for the class internal', [limitedTo('10.0.0.0/8'), site({}, 'internal')], holds],
+    ['source ranges that have the client', [limitedTo('203.0.113.0/24'), site({}, 'internal')], fails],
     ['no passthrough', [of({ service: local }), site({ ...office, 'ssl-passthrough': 'true' })], holds],
   ])('with %s', async (_, objects, expected) => {
     expect(await isolation(objects)).toMatch(expected)

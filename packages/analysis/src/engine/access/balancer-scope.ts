@@ -91,7 +91,7 @@ const isExternalName = (name: string): boolean => /external|public/.test(name)
 /** The shared address space of RFC 6598, which tailnets use, is neither private nor public. */
 const sharedRanges = ['100.64.0.0/10']
 
-function isPublicAddress(text: string): boolean {
+export function isPublicAddress(text: string): boolean {
   return parseIp(text) !== undefined && !isPrivateAddress(text) && !rangesContain(sharedRanges, text)
 }
 
@@ -149,7 +149,7 @@ export function serviceScope(
   const requested = isBalancer ? ofBalancer : type === 'NodePort' ? [] : externalIPs
   const assigned = statusAddresses(service)
   const ownName = service.metadata?.name === undefined ? [] : [`svc/${keyOf(service)}`]
-  const addresses = [...requested, ...assigned]
+  const addresses = [...requested, ...assigned, ...(externalIPs.some(isPublicAddress) ? [] : externalIPs)]
   const mayBeByName = isChosenElsewhere(annotations, addresses) || addresses.some(isPrivateAddress)
   const nameSign = mayBeByName && servedNames.some(isPrivateName) ? 'name' : undefined
   return decideScope(context, {
@@ -163,7 +163,7 @@ export function serviceScope(
 }
 
 /** Tests the last part of an entry of `private`, so that a namespace does not count. */
-const isPrivateName = (entry: string): boolean => isInternalName(entry.split('/').at(-1))
+export const isPrivateName = (entry: string): boolean => isInternalName(entry.split('/').at(-1))
 
 /** Reports whether the name of an unrendered release suggests that it installs the controller of a class. */
 function hasReleaseFor({ skipped = [] }: Input, className: string): boolean {

@@ -176,8 +176,10 @@ function findFaultyLogin(denial: Denial): Doubt | undefined {
   const isIngressTs = controller?.isIngressTs || request.release?.installation.release?.chart === 'ingress-ts'
   if (isIngressTs || entryPoint.gateway || (hop.ranges && !hop.needsLogin)) return undefined
   const found = settingsOf(denial).find((one) => {
-    // Both programs deny for an invalid `auth-url`, and for a Secret that is missing or unusable.
-    if (!/^(?:global-)?auth-/.test(one.key) || /^auth-url$|secret$|snippet$/.test(one.key)) return false
+    // Both programs deny for an invalid `auth-url`, and for a Secret that is missing or unusable. Both keep the login
+    // if they ignore its sign-in page or keepalive.
+    const keepsLogin = /^auth-url$|secret$|snippet$|^auth-signin|^auth-keepalive/.test(one.key)
+    if (!/^(?:global-)?auth-/.test(one.key) || keepsLogin) return false
     return (
       (one.key === 'auth-realm' && one.value === 'off') || problemsWith(denial, one).some(({ missing }) => !missing)
     )

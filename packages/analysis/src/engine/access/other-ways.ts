@@ -1,7 +1,7 @@
 // The two premises of a denial that concern how else a client may get to the rule: through a second controller, or
 // through something else that leads to the first.
 
-import { keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { coveringHostnames, routeServices } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { type AddressRules, addressRulesOf } from '@kubewire/nginx-gen/internal'
@@ -11,6 +11,7 @@ import { addressRulesOfInstallation, type Installation, otherInstallations } fro
 import { privateNetworks } from '../../cluster/networks.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { describeHostPorts } from '../../input/host-ports.ts'
+import { createLookup } from '../../input/lookup.ts'
 import { isExposedService, listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import { vendorObjectsWithBackend } from '../../input/vendor-objects.ts'
 import { parseRanges, rangesContain, sampleInternetAddress } from '../clients/client.ts'
@@ -18,7 +19,7 @@ import { listIngressPathRules, nginxAnnotationPrefix, rankHostMatch } from '../i
 import { findControllerServices, findSelectingServices } from '../web/controller-pods.ts'
 import { hasPublicNode } from '../web/side-entries.ts'
 import { arrivingThrough } from '../web/web-request.ts'
-import { gatewayScope, ingressScope, isCertainlyPrivate, serviceScope } from './balancer-scope.ts'
+import { gatewayScope, ingressScope, isCertainlyPrivate, isPublicAddress, serviceScope } from './balancer-scope.ts'
 import type { Denial } from './denial.ts'
 
 const hasPrivateAddress = (ranges: readonly string[]): boolean =>
@@ -103,7 +104,17 @@ export function findOtherWay(denial: Denial): Doubt | undefined {
         : 'remove it'
     return { what, object: front, field: 'spec', reason: invalidField('spec'), fix: `${fix}, or make it private` }
   }
-  if (hop.stage !== 'service' || !isOnNodes(denial) || !hasPublicNode(context, request.clientIp)) return undefined
+  if (hop.stage !== 'service') return undefined
+  // The external IPs of a rendered Service are side entries.
+  const externalIp = entryPoint
+    .releases()
+    .flatMap((one) => one.services.flatMap(({ spec }) => spec?.externalIPs ?? []))
+    .find(isPublicAddress)
+  if (externalIp !== undefined) {
+    const what = `the client may connect to the external IP ${externalIp}`
+    return { what, reason: invalidField('externalIPs'), fix: "remove it from externalIPs in the release's values" }
+  }
+  if (!isOnNodes(denial) || !hasPublicNode(context, request.clientIp)) return undefined
   return {
     what: 'the controller also listens on a Node with a public address',
     reason: invalidField('hostPort'),
@@ -129,16 +140,22 @@ function webPortsOf({ spec }: Service): NonNullable<NonNullable<Service['spec']>
   })
 }
 
+const ingressesWithBackend = createLookup((ingress: Ingress) =>
+  listIngressPathRules([ingress]).map(({ backend }) => `${refOf(ingress).namespace}/${backend?.service?.name}`),
+)
+const servicesOfType = createLookup(({ spec }: Service) => [spec?.type ?? ''])
+
 /** Finds an Ingress, a route or another product's object that sends requests for the host to one of the Services. */
 function findRoutingObject({ context, entryPoint, request }: Denial, own: readonly Service[]): ObjectRef | undefined {
   const { input, snapshot } = context
   const isAlias = ({ spec }: Service): boolean =>
     own.some(({ metadata }) => `${spec?.externalName}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`))
-  const services = own.length === 0 ? [] : [...own, ...[...snapshot.services].filter(isAlias)]
+  const services =
+    own.length === 0 ? [] : [...own, ...servicesOfType(snapshot.services, ['ExternalName']).filter(isAlias)]
   if (services.length === 0) return undefined
   const keys = new Set<string>(services.map(keyOf))
   const className = entryPoint.ingresses[0] && (classOf(entryPoint.ingresses[0]) ?? '')
-  const rule = listIngressPathRules([...snapshot.ingresses]).find(
+  const rule = listIngressPathRules(ingressesWithBackend(snapshot.ingresses, [...keys])).find(
     ({ ingress, host, backend }) =>
       keys.has(`${refOf(ingress).namespace}/${backend?.service?.name}`) &&
       rankHostMatch(host, request.host) !== undefined &&
@@ -154,8 +171,8 @@ function findRoutingObject({ context, entryPoint, request }: Denial, own: readon
         gatewayScope(context, { kind: 'Gateway', namespace, name }, { hasOwnService: true, hasController: true }),
       )
     return (
-      routeServices(one).some(({ namespace, name }) => keys.has(`${namespace}/${name}`)) &&
       (hostnames.length === 0 || hostnames.some((name) => names.includes(name))) &&
+      routeServices(one).some(({ namespace, name }) => keys.has(`${namespace}/${name}`)) &&
       parentRefs.some(isPublic)
     )
   })

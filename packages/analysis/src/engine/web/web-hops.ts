@@ -9,7 +9,7 @@ import { webPortDoubt } from '../../cluster/port-doubts.ts'
 import { replacesClientAddress } from '../../input/access.ts'
 import { isExposedService } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { checkScope, mostOpenScope, serviceScope } from '../access/balancer-scope.ts'
+import { checkScope, isPrivateName, mostOpenScope, serviceScope } from '../access/balancer-scope.ts'
 import { confirmDenial } from '../access/confirm-denial.ts'
 import { parseRanges, rangesContain } from '../clients/client.ts'
 import { peerOf } from '../clients/peers.ts'
@@ -67,7 +67,6 @@ function plansThroughRelease(
     const scope = serviceScope(context, service, entryPoint.names, object)
     const field = 'values.controller.service'
     const isDeclared = scope?.isDeclared === true
-    const scopeHops = checkScope(context, from, scope && { ...scope, field, needsAddress: !isDeclared })
     const { snatCause } = arrivingThrough(service, sent)
     const fix = snatCause?.balancer
       ? snatCause.fix
@@ -79,6 +78,11 @@ function plansThroughRelease(
       parseRanges(ranges).length === ranges.length &&
       request.clientIp !== undefined &&
       !rangesContain(ranges, request.clientIp.text)
+    // As its address does, a release's ranges only confirm a private name.
+    const isLimited = isOutside && service.spec?.type === 'LoadBalancer' && entryPoint.names.some(isPrivateName)
+    const limit = { object, what: `the load balancer of ${installation.name} admits only ${ranges.join(', ')}` }
+    const closing = isLimited ? limit : scope
+    const scopeHops = checkScope(context, from, closing && { ...closing, field, needsAddress: !isDeclared })
     const arriving = isOutside ? request : { ...sent, snatCause: snatCause && { ...snatCause, object, field, fix } }
     return continueUnlessFailed(scopeHops, () => planToController(context, { ...step, request: arriving }))
   })
