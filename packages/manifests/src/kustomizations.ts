@@ -14,6 +14,8 @@ export interface Kustomization {
   readonly fields: UnvalidatedFields
   /** The existing local files and directories that its fields name, as absolute paths. */
   readonly localPaths: readonly string[]
+  /** The directories of its `helmCharts`, as absolute paths. One may also have a kustomization, even this one. */
+  readonly chartPaths: readonly string[]
   /**
    * Everything that kustomize would download: URLs, and charts as `chart NAME`. URLs that cannot be omitted, such as
    * those of patches, come first, because an error message quotes the first entry.
@@ -95,12 +97,14 @@ export function buildKustomization(file: string, fields: UnvalidatedFields): Kus
   const hasOtherRemotePath = paths.filter(isRemote).length > remoteResources.length
   // `helmCharts` makes kubectl run with Helm enabled. A generator, which is not analysed, may then fetch a chart.
   const needsDownload = hasOtherRemotePath || (usesGenerators && charts.length > 0)
-  const absolutePaths = [...paths.map((path) => resolve(directory, path)), ...charts.map(({ path }) => path)]
+  const chartPaths = charts.map(({ path }) => path)
+  const absolutePaths = [...paths.map((path) => resolve(directory, path)), ...chartPaths]
   notePathsRead(absolutePaths)
   return {
     file,
     fields,
     localPaths: absolutePaths.filter((path) => existsSync(path)),
+    chartPaths,
     remoteRefs: [...otherRemotes, ...remoteResources, ...remoteCharts],
     offlineFields: needsDownload ? undefined : withoutRemotes,
   }

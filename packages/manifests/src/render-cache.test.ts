@@ -57,6 +57,28 @@ function render(changed, word, unstableFields) {
   })
 }
 
+it.runIf(['helm', 'kubectl'].every(isInstalled))(
+  'an edit shows if a kustomization renders its own directory as a chart',
+  () => {
+    const unstableFields = new UnstableFields()
+    const kustomization = { helmGlobals: { chartHome: '..' }, helmCharts: [{ name: 'web', releaseName: 'web' }] }
+    const namesFor = (name) =>
+      withTempRepository(
+        { ...chartFiles('web', service(name)), 'web/values.yaml': {}, 'web/kustomization.yaml': kustomization },
+        (root) => {
+          const config = { directory: root, root, settings: { environments: {} } }
+          const { objects } = loadEnvironment(
+            { name: 'prod', config, sources: [{ kustomization: 'web' }] },
+            {},
+            { unstableFields },
+          )
+          return objects.map(({ metadata }) => metadata.name)
+        },
+      )
+    expect(['old', 'new'].flatMap(namesFor)).toEqual(['old', 'new'])
+  },
+)
+
 it.runIf(['helm', 'kubectl'].every(isInstalled))('a comparison renders each edit as a fresh run does', () => {
   const seed = process.env['KUBEWIRE_SEED'] ?? '1'
   const rankOf = (part) => createHash('sha256').update(`${seed} ${part}`).digest().readUInt16BE()

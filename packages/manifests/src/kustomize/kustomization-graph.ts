@@ -34,9 +34,11 @@ export function createKustomizationGraph(): KustomizationGraph {
   }
 
   const usedFilesOf = (kustomizations: readonly Kustomization[]): readonly string[] =>
-    kustomizations
-      .flatMap(({ localPaths }) => localPaths)
-      .filter((path) => !isDirectory(path) || kustomizationAt(path) === undefined)
+    kustomizations.flatMap(({ localPaths, chartPaths }) =>
+      localPaths.filter(
+        (path) => !isDirectory(path) || chartPaths.includes(path) || kustomizationAt(path) === undefined,
+      ),
+    )
 
   return { kustomizationAt, withIncluded, usedFilesOf }
 }
