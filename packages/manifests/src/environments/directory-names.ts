@@ -1,7 +1,8 @@
 // Guesses from the names of directories whether they are alternatives, such as stages and clusters.
 
 /** Such as `prod` or `web-staging`. */
-const stageWord = /(?:^|[-_.])((?:dev|development|qa|uat|stg|staging|preprod|prd|prod|production)\d*)(?:$|[-_.])/i
+const stageWord =
+  /(?:^|[-_.])((?:dev|development|qa|uat|stg|staging|(?:pre|non)[-_]?prod(?:uction)?|prd|prod|production)\d*)(?:$|[-_.])/i
 /** These words also start names such as `local-path-provisioner`, so they count only as a whole name. */
 const ambiguousStageName = /^(?:develop|test|testing|stage|local|demo|sandbox|preview|live)\d*$/i
 

@@ -47,6 +47,8 @@ describe.runIf(hasRenderers)('overlays', () => {
     'cluster-a/app cluster-b/app',
     'overlays/prod-acme overlays/prod-globex',
     'apps/a apps/b',
+    'web/prod web/prod-dr',
+    'non-prod/app pre-prod/app',
   ])('%s stay apart', (paths) => {
     expect(Object.values(propose(overlays(paths))).sort()).toEqual(paths.split(' '))
   })

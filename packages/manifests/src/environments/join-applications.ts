@@ -37,6 +37,8 @@ function findOverlaysOfStages(applications: readonly Application[]): readonly (r
       return segments.flatMap((name, index) => {
         const sharesLastSegment = index < segments.length - 1
         if ((stage === undefined && !sharesLastSegment) || collectionName.test(segments[index - 1] ?? '')) return []
+        // `prod` beside `prod-dr` names a stage, not an application.
+        if (name === stage) return []
         return { application, name, key: JSON.stringify([segments.with(index, ''), stage]) }
       })
     })
