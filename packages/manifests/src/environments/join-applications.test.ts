@@ -121,6 +121,13 @@ describe('the directories of an ApplicationSet', () => {
     expect(proposeWithSet(plain('k/a k/b'), directories('k/*'), name, name)).toEqual(['k/a@a', 'k/b@b'])
   })
 
+  it('stay apart if a parameter selects both their parent and their cluster', () => {
+    const matrix = { matrix: { generators: [{ clusters: {} }, directories('{{name}}/*')] } }
+    const proposeFor = (cluster) => proposeWithSet(plain('x/a x/b y/c'), matrix, '{{path.basename}}', cluster).sort()
+    expect(proposeFor('{{name}}')).toEqual(['x/a@a x/b@b', 'y/c@c'])
+    expect(proposeFor('in-cluster')).toEqual(['x/a@a x/b@b y/c@c'])
+  })
+
   it('keep their namespaces if the set lies in their parent', () => {
     const files = { ...plain('apps/a apps/b'), 'apps/set.yaml': set(directories('apps/*'), '{{path.basename}}') }
     expect(Object.values(propose(files))).toContain('apps/a@a apps/b@b')

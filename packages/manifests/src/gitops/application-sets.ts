@@ -76,7 +76,11 @@ function createLookup(
         .replaceAll(/[^a-z0-9]+/g, '-')
         .replaceAll(/^-|-$/g, '')
       if (namespace === '') return undefined
-      return { path: directory, namespace, destination: `${setId} ${usedSegments(name + server, own, pattern)}` }
+      const cluster = name + server
+      // A templated cluster may come from the generator whose parameter is in the pattern, as in `{{name}}/*`.
+      const selected = cluster.includes('{{') ? own.filter((_, at) => pattern[at]?.includes(parameter)) : []
+      const destination = JSON.stringify([setId, cluster, usedSegments(cluster, own, pattern), selected])
+      return { path: directory, namespace, destination }
     }
     return undefined
   }
@@ -91,16 +95,18 @@ function findPattern(entries: unknown, path: string): readonly string[] | undefi
   return matching.some(({ isExcluded }) => isExcluded) ? undefined : matching[0]?.pattern
 }
 
-/** In a matrix, a pattern may use a parameter of the other generator. That parameter matches any name. */
+/** In a matrix, a pattern may use a parameter of the other generator. This stands for it, and matches any name. */
+const parameter = '{{}}'
+
 function patternOf({ path }: UnvalidatedFields): readonly string[] {
-  return (textOf(path) ?? '').replaceAll(/\{\{.*?\}\}/g, '*').split('/')
+  return (textOf(path) ?? '').replaceAll(/\{\{.*?\}\}/g, parameter).split('/')
 }
 
 function matchesSegments([glob, ...globs]: readonly string[], segments: readonly string[]): boolean {
   const [segment, ...rest] = segments
   if (glob === undefined || segment === undefined) return glob === segment
   if (glob === '**') return matchesSegments(globs, segments) || matchesSegments([glob, ...globs], rest)
-  return matchesGlob(glob, segment) && matchesSegments(globs, rest)
+  return matchesGlob(glob.replaceAll(parameter, '*'), segment) && matchesSegments(globs, rest)
 }
 
 /**
