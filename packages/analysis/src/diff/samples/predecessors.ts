@@ -3,12 +3,14 @@
 
 import { groupBy, keyOf, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { digestOf } from '../../input/digest.ts'
+import { digestOf, leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import type { WorkloadSides } from './pod-classes.ts'
 import { workloadIndexOf } from './workloads.ts'
+
+const specDigestsOf = memoizeByIdentity((spec: object) => leafDigests(spec))
 
 /** Maps the name of each workload that has a predecessor, such as `StatefulSet shop/web`, to the predecessor's. */
 export const predecessorsOf: (before: Input) => (after: Input) => ReadonlyMap<string, string> = memoizeByIdentity(
@@ -19,9 +21,15 @@ export const predecessorsOf: (before: Input) => (after: Input) => ReadonlyMap<st
       return new Map(
         [...added].flatMap(([name, places]) => {
           const labels = Object.entries(places[0]?.pod.labels ?? {})
-          const likeness = ({ pod }: Place): number => labels.filter(([key, value]) => pod.labels[key] === value).length
-          const candidates = places.flatMap(({ place }) => removed.get(place) ?? [])
-          const [closest] = candidates.sort((a, b) => likeness(b) - likeness(a))
+          const fields = Object.entries(specDigestsOf(places[0]?.pod.spec ?? {}))
+          const candidates = places
+            .flatMap(({ place }) => removed.get(place) ?? [])
+            .map(({ name, pod }) => ({
+              name,
+              equalLabels: labels.filter(([key, value]) => pod.labels[key] === value).length,
+              equalFields: fields.filter(([path, digest]) => specDigestsOf(pod.spec)[path] === digest).length,
+            }))
+          const [closest] = candidates.sort((a, b) => b.equalLabels - a.equalLabels || b.equalFields - a.equalFields)
           return closest ? [[name, closest.name] as const] : []
         }),
       )

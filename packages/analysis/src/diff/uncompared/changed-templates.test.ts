@@ -215,3 +215,40 @@ it.each([
   ])
   expect(classifyChangedTemplates(before, after)[matters ? 'mayAffectAccess' : 'harmless']).toEqual(['a.yaml'])
 })
+
+const podWith = (rest, args = '{{.Name}}') =>
+  `apiVersion: v1\nkind: Pod\nmetadata:\n  name: a\n  namespace: shop\nspec:\n  containers:\n  - name: a\n    args: ["${args}"]\n${rest}`
+const listOf = (text) => `apiVersion: v1\nkind: List\nitems:\n- ${text.replaceAll('\n', '\n  ')}`
+const mayMatter = (...sides) =>
+  classifyChangedTemplates(...sides.map((one) => [{ id: 'a.yaml', hasOutput: false, ...one }])).mayAffectAccess.length >
+  0
+
+it.each([
+  ['a host port in a List', listOf(podWith('')), listOf(podWith('    ports: [{hostPort: 80}]')), true],
+  [
+    'another namespace',
+    podWith('    ports: [{containerPort: 80}]'),
+    podWith('    ports: [{containerPort: 80}]').replace('shop', 'prod'),
+    true,
+  ],
+  ['the first braces in a string', podWith('', 'a'), podWith(''), false],
+  ['a default in a template', podWith('  {{ .a }}\n'), podWith('  {{ .a }}\n  hostNetwork: false'), false],
+  ['another value in a template', podWith('  {{ .a }}\n'), podWith('  {{ .a }}\n  hostNetwork: true'), true],
+])('in an unread file with braces, %s may matter', (_, before, after, matters) => {
+  expect(mayMatter({ text: before }, { text: after })).toBe(matters)
+})
+
+it.each([
+  ['    {{- include "h" . | nindent 4 }}', 'ports:\n- hostPort: 1', true],
+  ['    {{- include "h" . | nindent 4 }}', 'resources:\n  {{- include "cpu1" . | nindent 2 }}', false],
+  ['    ports: {{- include "h" . | nindent 6 }}', '- hostPort: 1', true],
+  ['    image: {{ include "h" . }}', '{{ .Values.repository }}:1', false],
+  ['    resources:\n{{ include "h" . | indent 6 }}', 'limits:\n  cpu: 1', false],
+])('a helper counts where it is included: %j with %j', (line, body, matters) => {
+  const text = podWith(`${line}\n---\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n`)
+  const side = (one) => ({
+    text,
+    includes: [{ id: '_h.tpl', name: 'h', text: `{{- define "h" -}}\n${one}\n{{- end }}` }],
+  })
+  expect(mayMatter(side(body), side(body.replace('1', '2')))).toBe(matters)
+})

@@ -10,6 +10,7 @@ import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
 import { type ChangedValues, differingPaths, printPaths } from './changed-values.ts'
 import { deployedFieldsOf, isKustomizationFile } from './deployed-fields.ts'
 import { proxyDirectivePattern, proxyNamePattern } from './known-proxies.ts'
+import { withHelpersInPlace } from './template-lines.ts'
 
 const networkingKind =
   /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
@@ -77,7 +78,7 @@ function hasNetworking(id: string, bothTexts: string): boolean {
 type Template = NonNullable<Input['templates']>[number]
 
 /**
- * Returns a function that gives a template's text, followed by the text of the helpers (Helm's `define` blocks) that it
+ * Returns a function that gives a template's text, with the text of the helpers (Helm's `define` blocks) that it
  * includes. A helper is left out if any template in `all` includes it and has output, because a change to that helper
  * is already compared through the output.
  */
@@ -87,7 +88,7 @@ function createTemplateTextLookup(all: readonly Template[]): (template: Template
   return (template) => {
     if (template === undefined) return undefined
     const unrendered = template.includes?.filter((one) => !rendered.has(keyOf(one))) ?? []
-    return [template, ...unrendered].map(({ text }) => text).join('\n')
+    return unrendered.length === 0 ? template.text : withHelpersInPlace(template.text, unrendered)
   }
 }
 

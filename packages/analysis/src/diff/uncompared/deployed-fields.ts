@@ -26,9 +26,8 @@ export function deployedFieldsOf(id: string, text = ''): DigestsByPath {
   const valuesIn = (part: string): readonly unknown[] =>
     decodeDocuments(part).flatMap((document) => ('value' in document ? [document.value] : []))
   const fieldsOfDocument = (part: string): readonly Field[] => {
-    // A template is not valid YAML, or not the YAML that it renders.
-    const values = part.includes('{{') && /^kind: *(?!["']?List\b)/m.test(part) ? [] : valuesIn(part)
-    return values.length === 0
+    const values = valuesIn(part)
+    return values.length === 0 || isTemplate(part, values)
       ? templateLinesToReview(part)
       : [...values, ...valuesAt(values, 'items')].flatMap(fieldsOfObject)
   }
@@ -39,6 +38,12 @@ export function deployedFieldsOf(id: string, text = ''): DigestsByPath {
     : text.split(/^---(?= |\r?$)/m).flatMap(fieldsOfDocument)
   const byPath = [...groupBy(fields, ([path]) => path)]
   return Object.fromEntries(byPath.map(([path, all]) => [path, digestOf(all.map(digestOf).sort())]))
+}
+
+/** Reports whether a manifest has template actions outside its strings, so that it is not the YAML that it renders. */
+function isTemplate(text: string, values: readonly unknown[]): boolean {
+  if (!text.includes('{{') || !/^kind:(?! *["']?List\b)/m.test(text)) return false
+  return /^ *\{\{/m.test(text) || text.split('{{').length > JSON.stringify(values).split('{{').length
 }
 
 function fieldsOfKustomization(kustomization: unknown): readonly unknown[] {

@@ -68,7 +68,7 @@ function rowOf(object: KubeObject): string | undefined {
   const { kind = '' } = object
   if (hasUnsimulatedEffect(object)) return otherApi
   if (isWorkloadKind(kind)) return 'workload'
-  if (!isAnalysedKind(object)) return undefined
+  if (!isAnalysedKind(object.apiVersion === 'extensions/v1beta1' ? { kind } : object)) return undefined
   return kind.endsWith('Route') ? 'route' : kind
 }
 

@@ -2,7 +2,7 @@
 // deployed, so they are not simulated. Only the fields that can affect access are compared.
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
-import { fieldPath, leafDigests } from '../../input/digest.ts'
+import { digestOf, fieldPath, leafDigests } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
@@ -52,7 +52,8 @@ function digestsOf(
       hasUnsimulatedEffect(object)
         ? isDeclared(path)
         : exemptKeys.some((key) => path === fieldPath('metadata.annotations', key))
-    const entries = Object.entries(leafDigests(fieldsToReview(object, scope))).filter(
+    const unset = Object.fromEntries(unguarded.flatMap(Object.keys).map((path) => [path, digestOf(null)]))
+    const entries = Object.entries({ ...unset, ...leafDigests(fieldsToReview(object, scope)) }).filter(
       ([path, digest]) => !isExempt(path) && !unguarded.some((other) => other[path] === digest),
     )
     const decidesAccess = true

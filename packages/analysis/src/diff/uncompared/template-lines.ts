@@ -7,6 +7,7 @@ import { releaseLabels } from './field-tables.ts'
 import { fieldsToReview } from './fields-to-review.ts'
 
 const anyKey = 'template/line'
+const indentCall = /\bn?indent (\d+)/
 
 /** Returns the lines whose edits need review, each with its path and the conditions that it stands under. */
 export function templateLinesToReview(text: string): readonly (readonly [path: string, line: unknown])[] {
@@ -23,7 +24,7 @@ export function templateLinesToReview(text: string): readonly (readonly [path: s
     // Any line of a ConfigMap or Secret is taken to be data, unless it is a label that is written out.
     const isData = /^(?:ConfigMap|Secret)$/.test(kind) && (keys[1] !== 'labels' || key === anyKey)
     if (value === '' || keys[0] === 'kind' || isData) return []
-    const field = keys.reduceRight<unknown>((inner, name) => ({ [name]: inner }), value)
+    const field = keys.reduceRight<unknown>((inner, name) => ({ [name]: inner }), scalarOf(value))
     const fields = fieldsToReview(Object.assign({}, field, { apiVersion, kind }), unreadScope)
     const path = keys.filter((name) => name !== anyKey).reduce(fieldPath, '')
     // Labels with an anchor may be those of the Pods too.
@@ -32,6 +33,32 @@ export function templateLinesToReview(text: string): readonly (readonly [path: s
       ? [[path, [value, conditions.filter(Boolean)]] as const]
       : []
   })
+}
+
+/** Reads a value far enough to recognise a default. */
+const scalarOf = (value: string): unknown => (value === 'false' ? false : value.replace(/^(["'])(\w+)\1$/, '$2'))
+
+/** A `define` block of a chart. */
+export interface Helper {
+  readonly name: string
+  readonly text: string
+}
+
+/** Puts each helper below the lines that print it, at their indentation. The other helpers go to the end. */
+export function withHelpersInPlace(text: string, helpers: readonly Helper[]): string {
+  const unplaced = new Set(helpers)
+  const expand = (line: string, seen: Set<Helper>): readonly string[] => {
+    if (/^ *\{\{-? *(?:if|else|with|range|define|\$\w+ *:?=)/.test(line)) return [line]
+    const included = helpers.filter((one) => !seen.has(one) && line.includes(`"${one.name}"`) && seen.add(one))
+    const { key, indent } = splitLine(line)
+    const offset = Number(indentCall.exec(line)?.[1] ?? (key === anyKey ? indent : indent + 2))
+    const shift = (one: string): string =>
+      ' '.repeat(offset) + one.replace(indentCall, (_, width) => `indent ${Number(width) + offset}`)
+    for (const one of included) unplaced.delete(one)
+    return [line, ...included.flatMap((one) => one.text.split('\n').flatMap((inner) => expand(shift(inner), seen)))]
+  }
+  const lines = text.split('\n').flatMap((line) => expand(line, new Set()))
+  return [...lines, ...[...unplaced].map((one) => one.text)].join('\n')
 }
 
 /**
@@ -54,5 +81,5 @@ function splitLine(line: string): { readonly key: string; readonly indent: numbe
   const [, lead = '', key, rest = ''] = /^([ -]*)(?:["']?([\w./-]+)["']?:(?: +|$))?(.*)$/s.exec(line) ?? []
   const value = rest.replace(/(?:^| +)#[^{]*$/, '').trim()
   if (key !== undefined) return { key, indent: lead.length, value: /^(?:\{\}|\[\])$/.test(value) ? '' : value }
-  return { key: anyKey, indent: Number(/\bn?indent (\d+)/.exec(value)?.[1] ?? lead.length), value }
+  return { key: anyKey, indent: Number(indentCall.exec(value)?.[1] ?? lead.length), value }
 }

@@ -405,3 +405,27 @@ it.each([
   expect(sectionsOf(site('web'), site('admin'))).toEqual(sections)
   expect(sectionsOf(site('web'), site('web'))).toEqual([])
 })
+
+describe('behind a guard', () => {
+  const changes = (before, after, objects = []) =>
+    diff(...[before, after].map((one) => inputOf(objects, { guardedObjects: [one] }))).uncomparedChanges ?? []
+
+  it('an Ingress of a removed API version is compared', () => {
+    const of = (host) => object('extensions/v1beta1 Ingress', 'web', { rules: [{ host }] })
+    expect(changes(of('a.test'), of('b.test'))).toHaveLength(1)
+    expect(changes(of('a.test'), of('a.test'))).toEqual([])
+  })
+
+  it('a return to the default counts, although the object has the old value without the guard', () => {
+    const [old, current] = ['Local', 'Cluster'].map((externalTrafficPolicy) => balancer({ externalTrafficPolicy }))
+    expect(changes(old, current, [old])).toHaveLength(1)
+    expect(changes(current, current, [old])).toEqual([])
+  })
+})
+
+it('pairs renamed workloads that have equal labels by their Pods', () => {
+  const of = (name, account) =>
+    set(withMetadata(deployment('web'), { name }), 'spec template spec serviceAccountName', account)
+  expect(reviewOf([of('a', 'one'), of('b', 'two')], [of('c', 'one'), of('d', 'two')])).toBe('')
+  expect(reviewOf([of('a', 'one'), of('b', 'two')], [of('c', 'one'), of('d', 'three')])).toContain('serviceAccountName')
+})
