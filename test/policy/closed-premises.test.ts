@@ -73,6 +73,7 @@ describe("a controller's Service", () => {
     ['internet-facing', { annotations: { [awsType]: 'external', [awsScheme]: 'internet-facing' } }, fails],
     ["AWS's older NLB", { annotations: { [awsType]: 'nlb' } }, fails],
     ['no setting', {}, fails],
+    ['one of two families', { service: { loadBalancerIP: '10.0.0.5', ipFamilyPolicy: 'RequireDualStack' } }, fails],
     ['a misspelt key', { annotations: { [`${beta}azure-loadbalancer-internal`]: 'true' } }, /private: \['svc\//],
     ['a scheme that the older NLB ignores', { annotations: { [awsType]: 'nlb', [awsScheme]: 'internal' } }, /ignores/],
     ["a cloud's key and another class", { annotations: azure, service: { loadBalancerClass: 'a.test/lb' } }, /private/],
@@ -137,9 +138,13 @@ describe('an Ingress or Gateway without a controller', () => {
     const [one, route] = routeWith('web', {}, name, annotations)
     return [{ ...one, spec: { ...one.spec, gatewayClassName, ...spec } }, route]
   }
+  const awsRelease = (defaultLoadBalancerScheme) =>
+    release('Flux', 'lbc', { defaultLoadBalancerScheme }, 'aws-load-balancer-controller')
   const ranges = { [`${beta}load-balancer-source-ranges`]: '10.0.0.0/8' }
   it.each([
     ['an ALB', [site({}, 'alb'), other({})], holds],
+    ['a private default in a release', [site({}, 'alb'), awsRelease('internal')], /by another way/],
+    ['a public default in a release', [site({}, 'alb'), awsRelease('internet-facing')], fails],
     ['an ALB in a public group', [site({}, 'alb', group), other(group)], fails],
     ['public parameters', [parameters({ scheme: 'internet-facing' }), site({}, 'alb', albScheme('internal'))], fails],
     ['private parameters', [parameters({ scheme: 'internal' }), other({}), site({}, 'alb')], holds],

@@ -6,6 +6,7 @@ import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { awsAnnotationPrefix as aws, isAwsClass } from './aws-forwarding.ts'
+import { digestOf } from './digest.ts'
 import type { Input } from './input.ts'
 import { valuesAt } from './values-at.ts'
 
@@ -117,8 +118,13 @@ const changesAwsDefault = memoizeByIdentity((objects: Input['objects']) =>
   ),
 )
 
-function awsDefault({ objects }: Input, field: string): readonly ScopeSetting[] {
-  return changesAwsDefault(objects) ? [] : [{ scope: 'private', field, isImplicit: true }]
+function awsDefault({ objects, skipped = [] }: Input, field: string): readonly ScopeSetting[] {
+  const isChangedByRelease = skipped.some(({ values = {} }) =>
+    Object.entries(values).some(
+      ([path, digest]) => path.endsWith('defaultLoadBalancerScheme') && digest !== digestOf('internal'),
+    ),
+  )
+  return isChangedByRelease || changesAwsDefault(objects) ? [] : [{ scope: 'private', field, isImplicit: true }]
 }
 
 function tailscaleSettings(annotations: Annotations, field: string): readonly ScopeSetting[] {

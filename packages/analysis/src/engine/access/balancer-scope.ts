@@ -141,12 +141,13 @@ export function serviceScope(
   servedNames: readonly string[] = [],
   object?: ObjectRef,
 ): PrivateScope | undefined {
-  const { type, loadBalancerIP, loadBalancerClass, externalIPs = [] } = service.spec ?? {}
+  const { type, loadBalancerIP, loadBalancerClass, externalIPs = [], ipFamilyPolicy = '' } = service.spec ?? {}
   const { annotations = {} } = service.metadata ?? {}
   const isBalancer = type === 'LoadBalancer'
   const ofBalancer = [loadBalancerIP ?? '', ...requestedAddresses(annotations)].filter(Boolean)
-  // A node port has the addresses of the nodes.
-  const requested = isBalancer ? ofBalancer : type === 'NodePort' ? [] : externalIPs
+  // A node port has the addresses of the nodes. One private address says nothing about the other family.
+  const isHalfKnown = /DualStack$/.test(ipFamilyPolicy) && ofBalancer.length === 1 && ofBalancer.every(isPrivateAddress)
+  const requested = isBalancer ? (isHalfKnown ? [] : ofBalancer) : type === 'NodePort' ? [] : externalIPs
   const assigned = statusAddresses(service)
   const ownName = service.metadata?.name === undefined ? [] : [`svc/${keyOf(service)}`]
   const addresses = [...requested, ...assigned, ...(externalIPs.some(isPublicAddress) ? [] : externalIPs)]
