@@ -22,6 +22,12 @@ describe('a member of a headless Service', () => {
     ['db-2', withoutSelector(false), /^fails: .* has no ready endpoint/, 'spec.selector'],
     ['db-1', withoutSelector(true), /^reaches: /, undefined],
     ['db-2', withSelector, /^fails: .* db-2 is not ready/, 'status'],
+    [
+      'db-3',
+      [...withSelector, pod('db-3', '10.0.0.3', { isReady: false })],
+      /^fails: .* no Pod .* has the hostname db-3/,
+      'spec.hostname',
+    ],
     ['db-9', withSelector, /^fails: .* no Pod .* has the hostname db-9/, 'spec.hostname'],
   ])('%s gets its own cause (%#)', async (name, objects, expected, field) => {
     const { verdict, summary, cause } = await explain([deployment('web'), ...objects], {

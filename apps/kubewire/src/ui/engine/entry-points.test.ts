@@ -210,7 +210,9 @@ it('names the node of a hint about another node', async () => {
   const slice = `
 {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: web, namespace: shop, labels: {kubernetes.io/service-name: web}},
   addressType: IPv4, ports: [{port: 80}], endpoints: [{addresses: [10.244.2.1], nodeName: node-2}]}`
-  const engine = engineOf(app('web', 'type: NodePort, ports: [{port: 80, nodePort: 30081}]') + node(1) + node(2) + slice)
+  const engine = engineOf(
+    app('web', 'type: NodePort, ports: [{port: 80, nodePort: 30081}]') + node(1) + node(2) + slice,
+  )
   const { remarks } = await engine.trace({
     kind: 'connection',
     from: '192.0.2.99',
@@ -219,4 +221,11 @@ it('names the node of a hint about another node', async () => {
     node: 'node-1',
   })
   expect(remarks).toContainEqual(expect.stringMatching(/^on node node-2: reaches/))
+})
+
+it.each(['/$metadata', '/a+b'])('takes the exact path %s of a route literally', async (value) => {
+  const rule = `matches: [{path: {type: Exact, value: '${value}'}}], ${toWeb}`
+  expect(await entriesOf(engineOf(app('web') + gateway(80) + route('web', rule)))).toEqual([
+    `reaches shop.test${value}`,
+  ])
 })

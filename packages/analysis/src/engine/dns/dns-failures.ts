@@ -132,7 +132,8 @@ function explainMissingMember(context: ExplainContext, name: string, service: Se
   const isUnreadyMember = (one: Endpoint): boolean => one.hostname === hostname && one.conditions?.ready === false
   const slice = slices.find(({ endpoints = [] }) => endpoints.some(isUnreadyMember))
   const pod = selected.find(
-    (one) => one.ref.kind === 'Pod' && !one.isReady && (one.spec.hostname ?? one.name) === hostname,
+    ({ ref, isReady, spec }) =>
+      ref.kind === 'Pod' && !isReady && spec.hostname === hostname && spec.subdomain === object.name,
   )
   if (slice !== undefined || pod !== undefined)
     return failingHop('dns', {

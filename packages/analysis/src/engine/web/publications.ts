@@ -70,11 +70,11 @@ export function followPublishedHost(context: ExplainContext, from: FlowEnd, ques
 /**
  * Builds a URL that matches the host and path of a rule. The host may be a wildcard, and the path a regular expression.
  */
-export function sampleUrl(scheme: string, host: string, path: string, port?: number): string {
-  const example = /[\^$*+?([|\\]/.test(path) ? regexExample(path) : path
+export function sampleUrl(scheme: string, host: string, path: string, port?: number, isLiteral = false): string {
+  const example = !isLiteral && /[\^$*+?([|\\]/.test(path) ? regexExample(path) : path
   const defaultPort = scheme === 'https' ? 443 : 80
   const portSuffix = validPort(port) === undefined || port === defaultPort ? '' : `:${port}`
-  const encodedPath = example.replace(/^\//, '').replaceAll(/\s/g, encodeURIComponent)
+  const encodedPath = example.replace(/^\//, '').replaceAll(isLiteral ? /[\s?#]/g : /\s/g, encodeURIComponent)
   return `${scheme}://${sampleHost(host)}${portSuffix}/${encodedPath}`
 }
 
@@ -192,7 +192,8 @@ export function sampleRequestFor({ hostname, match }: ServedRule, listener: List
   const query = printPairs(match.queryParams, '=').join('&').replaceAll(/\s/g, encodeURIComponent)
   // `pathSuffix` is `/Method` for a gRPC match on a method of any service.
   const path = match.pathSuffix ? `/any${match.pathSuffix}` : match.path
-  const url = sampleUrl(listener.protocol === 'HTTPS' ? 'https' : 'http', hostname, path, listener.port)
+  const scheme = listener.protocol === 'HTTPS' ? 'https' : 'http'
+  const url = sampleUrl(scheme, hostname, path, listener.port, match.pathType !== 'RegularExpression')
   return {
     to: query ? `${url}?${query}` : url,
     headers: dropMalformedHeaders(printPairs(match.headers, ': ')),
