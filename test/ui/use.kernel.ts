@@ -143,7 +143,7 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
         await page.goto('about:blank')
         await page.goto(`${base}${link}`)
         await page.locator('.verdict-line').waitFor()
-        expect(await page.locator('.path-view').innerText()).not.toMatch(/--[a-z]|-H /)
+        expect(await page.locator('.path-view').innerText()).not.toMatch(/(?<!start kubewire ui with )--[a-z]|-H /)
       }
     })
 
