@@ -63,7 +63,9 @@ async function findWrongResults(root: string, layout: Layout, absent, random: Se
   )
 
   const wrong = []
-  const harmless = harmlessMutations(objects).filter(({ index }) => paths[index] !== undefined)
+  // A Gateway that is not in the files may admit routes by any label of their Namespace.
+  const mayBeSelected = ({ kind }): boolean => kind === 'Namespace' && absent.includes('Gateway')
+  const harmless = harmlessMutations(objects).filter(({ index }) => paths[index] && !mayBeSelected(objects[index]))
   const mutations = [...referenceMutations(objects, random, isAbsent), ...harmless]
   for (const { title, category, index, object } of sample(mutations, random)) {
     const mutated = objects.with(index, object)
@@ -80,18 +82,22 @@ async function findWrongResults(root: string, layout: Layout, absent, random: Se
 
 const allLayouts = Object.entries(layouts)
 
-it('the workflow fails if a connection starts or stops reaching, and passes for a harmless edit', () => {
-  const bin = mkdtempSync(join(tmpdir(), 'kwtest-kubectl-'))
-  onTestFinished(() => rmSync(bin, { recursive: true }))
-  writeFileSync(join(bin, 'kubectl'), kubectlScript, { mode: 0o755 })
-  vi.stubEnv('PATH', `${bin}${delimiter}${process.env['PATH']}`)
-  return forSeeds(async (random, seed) => {
-    const root = mkdtempSync(join(tmpdir(), 'kwtest-mutations-'))
-    const [[name, layout], absent] = [allLayouts[seed % allLayouts.length], absentKinds[seed % absentKinds.length]]
-    try {
-      expect(await findWrongResults(root, layout, absent, random), name).toEqual([])
-    } finally {
-      rmSync(root, { recursive: true })
-    }
-  }, allLayouts.length)
-})
+it.each(allLayouts)(
+  'the workflow fails if a connection changes, and passes for a harmless edit: %s',
+  (name, layout) => {
+    const bin = mkdtempSync(join(tmpdir(), 'kwtest-kubectl-'))
+    onTestFinished(() => rmSync(bin, { recursive: true }))
+    writeFileSync(join(bin, 'kubectl'), kubectlScript, { mode: 0o755 })
+    vi.stubEnv('PATH', `${bin}${delimiter}${process.env['PATH']}`)
+    return forSeeds(async (random, seed) => {
+      if (allLayouts[seed % allLayouts.length][0] !== name) return
+      const root = mkdtempSync(join(tmpdir(), 'kwtest-mutations-'))
+      const absent = absentKinds[seed % absentKinds.length]
+      try {
+        expect(await findWrongResults(root, layout, absent, random), name).toEqual([])
+      } finally {
+        rmSync(root, { recursive: true })
+      }
+    }, allLayouts.length)
+  },
+)
