@@ -83,7 +83,10 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
 
     test('gives each entry point its own verdict, and shows no assumed node port', async () => {
       const ports = 'ports: [{port: 80, targetPort: 8080}]'
-      const internal = app('web', `type: LoadBalancer\n  loadBalancerClass: internal\n  ${ports}`)
+      const internal = app(
+        'web',
+        `type: LoadBalancer\n  loadBalancerClass: networking.gke.io/l4-regional-internal\n  ${ports}`,
+      )
       const both = app('both', `type: NodePort\n  externalIPs: [203.0.113.5, '2001:db8::5']\n  ${ports}`)
       await open('#map', { 'all.yaml': internal + both + site('shop') })
       expect(await marksOf('web')).toEqual(['✓shop.example.org/', '✕internal load balancer → 80', '✓node port → 80'])

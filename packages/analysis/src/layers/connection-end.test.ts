@@ -74,7 +74,7 @@ describe('a place that is none says what was expected', () => {
     ['192.0.2.9:0', /^expected a port from 1 to 65535/],
     ['node/node-1:http', /^expected a port from 1 to 65535, found "http"$/],
     ['service/shop/milk', /^Service shop\/milk is not in the input/],
-    ['service/shop/tea:smtp', /^expected a port of Service shop\/tea \(http, dns\), found "smtp"$/],
+    ['service/shop/tea:smtp', /^expected a port of Service shop\/tea \(http 80, dns 53\), found "smtp"$/],
     ['service/shop/db', /^expected a Service with a cluster IP/],
     ['pod/shop/nobody', /^Pod shop\/nobody is not in the input/],
     ['node/node-9', /^Node node-9 .*there is node-1; you can also specify an IP address$/],
