@@ -29,7 +29,10 @@ const exceptions = [
   ],
   [/shorten-explanation|print-diagnosis|hop-path/, 'they only omit text that repeats'],
   [/kube-proxy-ts\/src\/report\/suggest-fix/, 'the messages are those of iptables and nft'],
-  [/starter\/propose-config|templating\/start-helm-chart/, 'the messages are those of kustomize and Helm'],
+  [
+    /starter\/propose-config|templating\/start-helm-chart|repository\/release-renderer/,
+    'the messages are those of kustomize and Helm',
+  ],
   [/values\/pattern/, 'its subject is that of a regex'],
 ]
 

@@ -116,7 +116,7 @@ function withCommandResult(
   }: Explained & { readonly hints: readonly Explanation[]; readonly caveat?: string },
 ): TraceResult {
   const printHint = ({ where, what }: Explanation): string =>
-    /^(?:hint|why)$/.test(where) ? what : `${where}: ${what}`
+    where === 'hint' || where === 'why' ? what : `${where}: ${what}`
   const remarks = [...hints.map(printHint), ...result.remarks, ...notes]
   return { ...result, headline: result.headline + caveat, remarks, explanation }
 }
