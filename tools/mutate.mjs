@@ -1,4 +1,4 @@
-// `pnpm mutate PATH…`: plants faults in source files with Stryker, and lists those that no unit test notices.
+// `pnpm test:mutations PATH…`: plants faults in source files with Stryker, and lists those that no unit test notices.
 // It works on a copy, so the checkout can be edited meanwhile.
 
 import { spawn } from 'node:child_process'
@@ -14,7 +14,7 @@ import { printReport, scoreOf } from './mutate/report.mjs'
 import { selectFiles } from './mutate/select-files.mjs'
 import { quietEnv, root, withoutExtraAuthorities } from './setup/set-up.mjs'
 
-const usage = `usage: pnpm mutate PATH… [--tests PATH]… [--workers N] [--seconds N] [--min PERCENT]
+const usage = `usage: pnpm test:mutations PATH… [--tests PATH]… [--workers N] [--seconds N] [--min PERCENT]
 
 PATH           a directory or a file; FILE:10-40 mutates only these lines
 --tests PATH   test files to run (default: those beside the source)

@@ -1,4 +1,4 @@
-// `pnpm properties [--seed N] [--seconds N] [PATH…]`: runs the unit tests that draw random cases, on a new seed.
+// `pnpm test:properties [--seed N] [--seconds N] [PATH…]`: runs the unit tests that draw random cases, on a new seed.
 // `--seconds` is the time for each property.
 
 import { spawnSync } from 'node:child_process'
@@ -27,7 +27,7 @@ if (files.length === 0) {
 }
 
 const words = ['--seed', values.seed, '--seconds', values.seconds, ...positionals]
-const replay = `seed ${values.seed}; to repeat: pnpm properties ${words.join(' ')}`
+const replay = `seed ${values.seed}; to repeat: pnpm test:properties ${words.join(' ')}`
 console.log(replay)
 const vitest = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--project=unit', '--project=isolated']
 const { status } = spawnSync(process.execPath, [...vitest, `--maxWorkers=${values.workers}`, ...files], {

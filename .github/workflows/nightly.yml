@@ -99,7 +99,7 @@ jobs:
         with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/originals.mjs
       # Fails if one of the last two releases gives another result, and corrected-results.ts does not say why.
-      - run: sudo env "PATH=$PATH" npm run against -- --seed "${GITHUB_RUN_NUMBER}000" --seeds 500 --all-cases
+      - run: sudo env "PATH=$PATH" npm run test:releases -- --seed "${GITHUB_RUN_NUMBER}000" --seeds 500 --all-cases
 
   proxy-delay:
     runs-on: ubuntu-24.04
@@ -127,4 +127,4 @@ jobs:
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/system-packages.mjs
       - run: node tools/setup/originals.mjs
       # Fails if cert-manager gets no certificate, a challenge changes another response, or a Rollout is stuck.
-      - run: npm run controllers
+      - run: npm run test:controllers

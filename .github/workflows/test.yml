@@ -59,7 +59,7 @@ jobs:
           tar -xf upstream-programs.tar && rm upstream-*.tar
       - run: .ci/run --shard ${{ matrix.shard }}
       - if: matrix.shard == 'proxy'
-        run: npm run soak -- --minutes 3
+        run: npm run test:soak -- --minutes 3
 
   quick:
     runs-on: ubuntu-24.04

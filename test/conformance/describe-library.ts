@@ -53,7 +53,7 @@ export async function describeLibrary(name: Area['name']): Promise<void> {
       caseLimitMs + 5000,
     )
 
-    // `pnpm unit library- --update` rewrites the list; review it like code.
+    // `pnpm test:unit library- --update` rewrites the list; review it like code.
     it('skips exactly the pinned assertions', async () => {
       expect(skipped.size).toBe(cases.length)
       await expect([...skipped.values()].flat().sort().join('') || 'none\n').toMatchFileSnapshot(`skipped/${name}.txt`)

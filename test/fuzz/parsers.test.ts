@@ -1,5 +1,6 @@
 // Every parser of the libraries under hostile input: it answers, with problems, never with an exception or without end, and
-// what it read without a problem, printed and read again is the same. Longer: KUBEWIRE_FUZZ_SECONDS=600 pnpm unit fuzz
+// what it read without a problem, printed and read again is the same.
+// Longer: KUBEWIRE_FUZZ_SECONDS=600 pnpm test:unit fuzz
 
 import {
   createDnsServer,

@@ -1,5 +1,5 @@
 // Keeps the generated configuration of small inputs in files, so that a change of it shows in review. To update the
-// files, run `pnpm unit test/generated-output --update`. Other tests check what the configuration does.
+// files, run `pnpm test:unit test/generated-output --update`. Other tests check what the configuration does.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// `pnpm postgres [BIN]`, as root: the scenario of lab/postgres.ts. It needs PostgreSQL, so `npm test` does not run it.
+// `pnpm test:postgres [BIN]`, as root: the scenario of lab/postgres.ts. It needs PostgreSQL, so `npm test` omits it.
 
 import { execFileSync } from 'node:child_process'
 import { openLab } from './lab/open-lab.ts'

@@ -4,7 +4,7 @@ import type { Fields } from '../releases/fields.ts'
 import type { Subject } from '../releases/observation.ts'
 import * as triggers from '../releases/triggers.ts'
 
-/** A kind of difference that `pnpm against` accepts. */
+/** A kind of difference that `pnpm test:releases` accepts. */
 export interface CorrectedKind {
   /** CHANGELOG.md or docs/upgrading.md must have these words, unless the kind is open. */
   readonly name: string

@@ -1,4 +1,4 @@
-// A fixed number of seeds in an ordinary run, and as many as there is time for under `pnpm properties`.
+// A fixed number of seeds in an ordinary run, and as many as there is time for under `pnpm test:properties`.
 import { type Seeded, seeded } from '../differential/seeded.ts'
 
 /** A failure names its seed. */

@@ -1,4 +1,4 @@
-// Mutates a working cluster, and checks the workflow of `init --ci` against `explain`. `pnpm properties` sets
+// Mutates a working cluster, and checks the workflow of `init --ci` against `explain`. `pnpm test:properties` sets
 // KUBEWIRE_SEED, and KUBEWIRE_MUTATIONS is the number of edits per category and seed.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// `pnpm against`: runs released commits and today's code on the same input, and prints what differs.
+// `pnpm test:releases`: runs released commits and today's code on the same input, and prints what differs.
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ import { type Run, runInputs } from './run-inputs.ts'
 import { startValidator } from './validator.ts'
 
 const comparable = releases().slice(-2)
-const usage = `usage: pnpm against [flags] [DIRECTORY…]
+const usage = `usage: pnpm test:releases [flags] [DIRECTORY…]
   --release NAME  ${comparable.join(' or ')} (default: both)
   --newer NAME    a release, or the absolute path of a checkout, to take the place of today's code
   --seed N        the first seed (default 1)

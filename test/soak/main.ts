@@ -1,5 +1,6 @@
-// `pnpm soak [--minutes N] [--services N] [--rate N] [--every SECONDS] [--seed N]`: three minutes unless told otherwise; exit 1 when an answer
-// was wrong, a question failed without a fault, or the state at the end is not the one made from nothing.
+// `pnpm test:soak [--minutes N] [--services N] [--rate N] [--every SECONDS] [--seed N]`: three minutes unless told
+// otherwise; exit 1 when an answer was wrong, a question failed without a fault, or the state at the end is not the one
+// made from nothing.
 // Meanwhile a second ingress-ts gets ever-new names, and its memory must level off; `--only-growth` runs just that.
 
 import { mkdtempSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// The soak in its shortest useful form: every fault once, with few Services. `pnpm soak` is the long one.
+// The soak in its shortest useful form: every fault once, with few Services. `pnpm test:soak` is the long one.
 
 import { describe, expect, it, onTestFailed } from 'vitest'
 import { whyNoDaemons } from '../harness/guards.ts'

@@ -1,4 +1,5 @@
-// The vitest runner of `pnpm mutate`. It keeps the modules loaded, and answers the requests of `stryker-plugin.mjs`.
+// The vitest runner of `pnpm test:mutations`. It keeps the modules loaded, and answers the requests of
+// `stryker-plugin.mjs`.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'

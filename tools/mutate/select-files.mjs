@@ -1,4 +1,4 @@
-// Which source files `pnpm mutate` changes, and which tests have to notice.
+// Which source files `pnpm test:mutations` changes, and which tests have to notice.
 
 import { dirname } from 'node:path'
 

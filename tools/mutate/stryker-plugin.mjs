@@ -1,5 +1,6 @@
-// Stryker's test runner for `pnpm mutate`. Its own vitest runner imports every module again for each mutant, which takes
-// seconds. This one starts vitest once, and passes each request to `mutant-runner.ts` in vitest's worker thread.
+// Stryker's test runner for `pnpm test:mutations`. Its own vitest runner imports every module again for each mutant,
+// which takes seconds. This one starts vitest once, and passes each request to `mutant-runner.ts` in vitest's worker
+// thread.
 
 import { createVitest } from 'vitest/node'
 

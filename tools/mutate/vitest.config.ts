@@ -1,4 +1,4 @@
-// The tests of one run of `pnpm mutate`, which lists them in KUBEWIRE_MUTATE_TESTS.
+// The tests of one run of `pnpm test:mutations`, which lists them in KUBEWIRE_MUTATE_TESTS.
 
 import { defineConfig } from 'vitest/config'
 import { fromSource } from '../test/from-source.ts'

@@ -1,4 +1,4 @@
-// How tests resolve imports, in `npm test` and in `pnpm mutate`.
+// How tests resolve imports, in `npm test` and in `pnpm test:mutations`.
 
 import { fileURLToPath } from 'node:url'
 import type { ViteUserConfig } from 'vitest/config'

@@ -1,4 +1,4 @@
-// The part of `pnpm controllers` that runs inside the network namespace. Its argument is the `setup` of main.ts.
+// The part of `pnpm test:controllers` that runs inside the network namespace. Its argument is the `setup` of main.ts.
 
 import assert from 'node:assert/strict'
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'

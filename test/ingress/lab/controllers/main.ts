@@ -1,4 +1,4 @@
-// `pnpm controllers`, as root: ingress-ts with the real cert-manager, Pebble and Argo Rollouts, on kube-apiserver.
+// `pnpm test:controllers`, as root: ingress-ts with the real cert-manager, Pebble and Argo Rollouts, on kube-apiserver.
 // It needs `pnpm originals`, and builds test/originals/controllers, so `npm test` does not run it.
 //
 //   --only certificates|rollouts   runs one half

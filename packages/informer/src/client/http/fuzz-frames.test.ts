@@ -1,5 +1,5 @@
 // Fuzzes watch and list bodies. Each must be read to its end or rejected with a WatchError; no other exception is
-// allowed. For a longer run: KUBEWIRE_FUZZ_SECONDS=600 pnpm unit fuzz
+// allowed. For a longer run: KUBEWIRE_FUZZ_SECONDS=600 pnpm test:unit fuzz
 
 import type { ConfigMap } from '@kubewire/kube-model'
 import fc from 'fast-check'
