@@ -42,5 +42,5 @@ export { systemRandom } from './random.ts'
 // Child processes, files
 
 export { CommandError, type CommandOptions, type CommandResult, runCommand } from './run-command.ts'
-export { type FileState, watchDirectory, watchFile } from './watch-file.ts'
+export { type FileState, watchFile } from './watch-file.ts'
 export { writeAtomic } from './write-atomic.ts'

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { firstValueFrom, type Observable, ReplaySubject, type Subscription, take, toArray } from 'rxjs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type FileState, watchDirectory, watchFile } from './watch-file.ts'
+import { type FileState, watchFile } from './watch-file.ts'
 import { writeAtomic } from './write-atomic.ts'
 
 let folder = ''
@@ -77,19 +77,4 @@ test('touching a file is no change', async () => {
   await utimes(path, 1, 1)
   await writeAtomic(path, 'two')
   expect((await seen(2)).map(textOf)).toEqual(['one', 'two'])
-})
-
-test('a folder is seen whole, with its subfolders, without hidden files', async () => {
-  await mkdir(join(folder, 'shop'))
-  await writeFile(join(folder, 'a.yaml'), '1')
-  await writeFile(join(folder, '.hidden'), 'x')
-  await writeFile(join(folder, 'notes.txt'), 'x')
-  const match = (name: string): boolean => name.endsWith('.yaml')
-  const seen = record(watchDirectory(folder, { settleMs: 5, pollMs: 50, match }))
-  await seen(1)
-  await writeFile(join(folder, 'shop', 'b.yaml'), '2')
-  await seen(2)
-  await rm(join(folder, 'a.yaml'))
-  const names = (await seen(3)).map((files) => [...files.keys()])
-  expect(names).toEqual([['a.yaml'], ['a.yaml', 'shop/b.yaml'], ['shop/b.yaml']])
 })
