@@ -8,7 +8,7 @@ import { gateway, httpRoute, service } from '@kubewire/kube-model/testing'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { expect, it } from 'vitest'
 import { installGatewayApi } from '../up/gateway-api.ts'
-import { readClusterObjects } from './read-cluster.ts'
+import { readClusterInput } from './read-cluster.ts'
 
 it("reads what the routes of one namespace need from others, but not the others' routes", async ({
   onTestFinished,
@@ -22,7 +22,7 @@ it("reads what the routes of one namespace need from others, but not the others'
     parentRefs: [{ namespace: 'infra', name: 'edge' }],
   })
   server.apply(gateway('infra/edge'), httpRoute('infra/other', []), service('data/tea'), route)
-  const objects = await readClusterObjects({ kubeconfig, context: '', namespace: 'shop', selector: '' }, {} as never)
+  const { objects } = await readClusterInput({ kubeconfig, context: '', namespace: 'shop', selector: '' }, {} as never)
   expect(
     objects
       .filter(({ metadata }) => metadata?.namespace)

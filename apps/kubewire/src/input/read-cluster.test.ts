@@ -9,7 +9,7 @@ import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserve
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
-import { readClusterInput, readClusterObjects } from './read-cluster.ts'
+import { readClusterInput } from './read-cluster.ts'
 
 const output: Output = { writeStdout: () => {}, writeStderr: () => {}, readStdin: async () => '', hasColour: false }
 const everything = { context: '', kubeconfig: '', namespace: '', selector: '' }
@@ -36,7 +36,7 @@ afterAll(async () => {
 })
 
 async function keys(values: Partial<typeof everything>): Promise<string[]> {
-  const objects = await readClusterObjects({ ...everything, kubeconfig, ...values }, output)
+  const { objects } = await readClusterInput({ ...everything, kubeconfig, ...values }, output)
   return objects.map((object) => `${object.kind} ${keyOf(object)}`)
 }
 
@@ -60,10 +60,8 @@ test('a namespace narrows what is read', async () => {
 test('a cluster that is not there is an error of its own', async () => {
   const elsewhere = join(folder, 'elsewhere')
   await writeFile(elsewhere, server.kubeconfig().replace(/server: .*/, 'server: https://127.0.0.1:1'))
-  await expect(readClusterObjects({ ...everything, kubeconfig: elsewhere }, output)).rejects.toBeInstanceOf(
-    ClusterError,
-  )
-  await expect(readClusterObjects({ ...everything, context: 'none', kubeconfig }, output)).rejects.toBeInstanceOf(
+  await expect(readClusterInput({ ...everything, kubeconfig: elsewhere }, output)).rejects.toBeInstanceOf(ClusterError)
+  await expect(readClusterInput({ ...everything, context: 'none', kubeconfig }, output)).rejects.toBeInstanceOf(
     ClusterError,
   )
 })
@@ -81,9 +79,9 @@ test('Opaque Secrets are read only if a live or planned Ingress references them'
     metadata: { name, namespace: 'vault' },
   }))
   server.apply(...secrets, guarded('users', 'auth-secret', 'certificate'))
-  const objects = await readClusterObjects({ ...everything, kubeconfig }, output, [
-    guarded('ca', 'auth-tls-secret', 'absent'),
-  ])
+  const { objects } = await readClusterInput({ ...everything, kubeconfig }, output, {
+    objectsToApply: [guarded('ca', 'auth-tls-secret', 'absent')],
+  })
   expect(
     objects
       .filter(({ kind }) => kind === 'Secret')

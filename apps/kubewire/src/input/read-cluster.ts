@@ -126,15 +126,6 @@ export async function readClusterInput(
   }
 }
 
-/** Like `readClusterInput`, but returns only the objects. */
-export async function readClusterObjects(
-  values: ClusterFlagValues,
-  output: Output,
-  objectsToApply: readonly KubeObject[] = [],
-): Promise<readonly KubeObject[]> {
-  return (await readClusterInput(values, output, { objectsToApply })).objects
-}
-
 /** Reports whether the list requests covered the object's kind and namespace. */
 function wasListed(
   object: KubeObject,
