@@ -22,7 +22,8 @@ describe.skipIf(whyNoIngress() !== undefined || !hasHistory())('an upgrade', () 
         file: await bundleRelease(commit),
         hasGateways: commit !== 'cafb2d5',
         hasStreamNginx: isAtLeast(commit, 'a6ea4c83'),
-        watchesSessions: isAtLeast(commit, '5ae877ea'),
+        // The workers of 0.3.0 speak another protocol, so only its run directory and requests are checked.
+        watchesSessions: isAtLeast(commit, 'b5726832'),
       }),
     200_000,
   )

@@ -46,7 +46,8 @@ export async function serveSessions(
   const pids = new Set<number>()
   const answerLine = (line: string): string => {
     const request = decodeWorkerQuery(JSON.parse(line))
-    if (request === undefined) throw new Error('expected the process ID of a worker')
+    if (request === undefined)
+      throw new Error('expected a process ID and a sequence number; stop the nginx workers of ingress-ts 0.3.0')
     pids.add(request.pid)
     reporter.recordRequest(request)
     const currentRules = accessRules()

@@ -42,7 +42,7 @@ async function start(accessRules) {
 it('denies a session whose port is no longer served, and reports it as stuck', async () => {
   const { ask, reporter } = await start(() => empty)
   const reason = 'client 192.0.2.1 to port 9000: the ConfigMap no longer serves it'
-  const answer = JSON.parse(await ask({ pid: 7, sessions: [session], stuck: [session] }))
+  const answer = JSON.parse(await ask({ pid: 7, sequence: 1, sessions: [session], stuck: [reason] }))
   expect([answer.refusals, answer.stop, reporter.recordResponse.mock.calls[0][0].stuckSessionReasons]).toEqual([
     [reason],
     true,
@@ -52,7 +52,7 @@ it('denies a session whose port is no longer served, and reports it as stuck', a
 
 it('sends an empty response before the first sync', async () => {
   const { ask } = await start(() => undefined)
-  expect(await ask({ pid: 1, sessions: [session] })).toBe('')
+  expect(await ask({ pid: 1, sequence: 1, sessions: [session] })).toBe('')
 })
 
 it('still responds to a worker while others are silent or send invalid requests', async () => {
@@ -60,7 +60,7 @@ it('still responds to a worker while others are silent or send invalid requests'
   const silent = connect(path)
   onTestFinished(() => void silent.destroy())
   expect([await ask('{'), await ask([])]).toEqual(['', ''])
-  expect([JSON.parse(await ask({ pid: 1 })).refusals, log.error.mock.calls.length]).toEqual([[], 2])
+  expect([JSON.parse(await ask({ pid: 1, sequence: 1 })).refusals, log.error.mock.calls.length]).toEqual([[], 2])
 })
 
 it.runIf(process.platform === 'linux')(

@@ -2,19 +2,17 @@
 // to the controller from lua/kubewire/sessions.lua. It is a JSON object whose `text` has tab-separated nginx variables,
 // in the order in which the functions below destructure them (see read/model/session.ts).
 //
-// There are three formats. In these examples, `|` stands for a tab, and SOCKET for the addresses and ports of the
+// There are two formats. In these examples, `|` stands for a tab, and SOCKET for the addresses and ports of the
 // connection, separated by spaces and ending with nginx's port.
 //
-//   request:        @basic|192.0.2.1||SOCKET|http|shop.example|GET|||shop|web|tea|shop-tea-80|/|?page=2|/ws
-//   TCP or UDP:     SOCKET|TCP|192.0.2.1|db.example|TLSRoute shop db shop postgres
-//   0.3.0 request:  SOCKET|http|192.0.2.1|shop.example|GET|shop|web|shop-tea-80|basic|NONE|/ws?page=2|/
+//   request:     @basic|192.0.2.1||SOCKET|http|shop.example|GET|||shop|web|tea|shop-tea-80|/|?page=2|/ws
+//   TCP or UDP:  SOCKET|TCP|192.0.2.1|db.example|TLSRoute shop db shop postgres
 //
 // A session's *owner* is the Ingress or route that accepted it. Its *origin* is the owner together with its Services.
 
 import { isPassthroughHop } from '../../generate/nginx-conf/real-ip.ts'
 import { parseGatewayBackendName } from '../../read/model/gateway-keys.ts'
 import { parseOwnerAndServices, type RequestSession, type Session } from '../../read/model/session.ts'
-import { normalizeTarget } from '../../simulate/request.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -23,18 +21,14 @@ export function fieldsOf(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? { ...value } : {}
 }
 
-/** Decodes one session. Returns `undefined` if it is in no format that a known release writes. */
+/** Decodes one session. Returns `undefined` if it is in neither format. */
 export function decodeSession(value: unknown): Session | undefined {
   // `text` contains the tab-separated fields. The worker sends `heir` if another Ingress or route has taken over the
   // session. `laterValues` are what the worker learned after it wrote `text`.
   const { text, heir: newOwner, ...laterValues } = fieldsOf(value)
   if (typeof text !== 'string') return undefined
   const fields = text.split('\t')
-  // The text of an HTTP request begins with `@`. Any other text is a TCP or UDP session, or an HTTP request in the
-  // format of release 0.3.0.
-  const session = text.startsWith('@')
-    ? decodeRequest(fields, laterValues)
-    : (decodeStream(fields) ?? decodeLegacyRequest(fields, laterValues))
+  const session = text.startsWith('@') ? decodeRequest(fields, laterValues) : decodeStream(fields)
   return session && typeof newOwner === 'string'
     ? { ...session, owner: parseOwnerAndServices(newOwner).owner }
     : session
@@ -108,33 +102,6 @@ function decodeRequest(
     authMethods: appliedAccessChecks.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
     hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
     headers: headers === undefined ? undefined : decodeHeaders(headers),
-  }
-}
-
-/** Decodes a request in the format of release 0.3.0, whose workers may still be running after an upgrade. */
-function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
-  const [socket = '', protocol, clientAddress = '', host = '', method = '', namespace = '', name = '', ...laterFields] =
-    fields
-  const [backend = '', authKinds = '', sslClientVerify, target, ...path] = laterFields
-  if ((protocol !== 'http' && protocol !== 'https') || target === undefined) return undefined
-  const { uri = '', args = '' } = normalizeTarget(target) ?? {}
-  return {
-    protocol,
-    clientAddress,
-    host,
-    method,
-    uri,
-    args,
-    backend,
-    ...requestOrigin(namespace, name, backend, ''),
-    port: portOf(socket),
-    peerAddress: peerOf(socket),
-    rulePath: path.join('\t'),
-    appliedAccessChecks: undefined,
-    authMethods: authKinds.split(' '),
-    hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
-    certificateSubject: undefined,
-    headers: decodeHeaders(headers),
   }
 }
 

@@ -76,12 +76,6 @@ function matchingRulesOf(
     hasSameService: leadsToService(location.route, session, config),
     whyDenied: () => checkLocation(location, server, session, config.settings()),
   })
-  // An nginx worker of release 0.3.0 records no `appliedAccessChecks` field, and reports the path that the client sent.
-  // After an internal redirect, that path does not match the rule that nginx chose, so the rule is found by `rulePath`
-  // alone.
-  const isLegacyWorker = session.appliedAccessChecks === undefined
-  const mayBeRedirected = isLegacyWorker && !withSameRulePath.some(({ route }) => matchesPath(route, session))
-  if (mayBeRedirected && withSameRulePath.length > 0) return withSameRulePath.map((location) => ruleOf(location, true))
   const matched: MatchingRule[] = []
   for (const location of locations) {
     const matches = matchesPath(location.route, session)

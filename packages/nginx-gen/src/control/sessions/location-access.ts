@@ -55,7 +55,7 @@ function hasWrongSubject(
   if (pattern === undefined || certificateSubject === undefined) return false
   // `appliedAccessChecks` lists the checks that the request passed when it began. If it names this pattern, nginx has
   // matched it.
-  if (appliedAccessChecks?.includes(certificateSubjectToken(pattern))) return false
+  if (appliedAccessChecks.includes(certificateSubjectToken(pattern))) return false
   const matchesSubject = compileTest(pattern, /* ignoresCase */ false)
   return matchesSubject(certificateSubject) === false
 }

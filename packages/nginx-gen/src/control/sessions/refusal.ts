@@ -76,7 +76,7 @@ function checkChangedRanges(
 function wasListPassedAtStart(
   list: AddressListName,
   requirements: ClientRequirements,
-  { authMethods, appliedAccessChecks = [] }: RequestSession,
+  { authMethods, appliedAccessChecks }: RequestSession,
 ): boolean {
   // Under `satisfy any`, credentials may have admitted a client that fails the address lists. Its admission is then
   // relied on only if it did not authenticate and the rule still has `satisfy any`.

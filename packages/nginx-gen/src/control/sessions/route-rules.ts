@@ -11,7 +11,7 @@ import type { MatchEntry } from '../../generate/routing/gateway-entries/gateway-
 import { listenerKey } from '../../generate/routing/gateway-entries/gateway-keys.ts'
 import { type GatewayMatch, matchGatewayEntries } from '../../generate/routing/gateway-entries/gateway-match.ts'
 import type { RequestSession } from '../../read/model/session.ts'
-import { isConnectedToService, isSessionOwner, type MatchingRule } from './candidate.ts'
+import { isConnectedToService, type MatchingRule } from './candidate.ts'
 import type { SessionDenial } from './refusal.ts'
 import { checkTarget, type RuleOnPort } from './route-target-access.ts'
 import type { SessionRules } from './session-rules.ts'
@@ -56,23 +56,15 @@ export function findRouteRules(
 
 /**
  * Returns the route matches that nginx may have used for the request, although the request does not satisfy them here.
- * Only matches with the session's `rulePath` count. There are two cases:
- *
- * - The worker runs kubewire 0.3.0, which reports fewer request details, and no match of the owner is satisfied.
- * - A regex cannot be evaluated outside nginx (`isUncertain`).
+ * These have the session's `rulePath`, and a regex that cannot be evaluated outside nginx (`isUncertain`).
  */
 function findUncertainMatches(
   { matches: satisfied, allMatches, isUncertain }: GatewayMatch,
   session: RequestSession,
 ): readonly MatchEntry[] {
   const hasPath = (match: MatchEntry): boolean => rulePathOf(match) === session.rulePath
-  const isOfSessionRoute = (match: MatchEntry): boolean => isSessionOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
     pattern !== undefined || [...headers, ...query].some((condition) => condition.pattern !== undefined)
-  // `appliedAccessChecks` lists the access rules that the worker applied. Workers of release 0.3.0 do not report it.
-  const isLegacyWorker = session.appliedAccessChecks === undefined
-  if (isLegacyWorker && !satisfied.some(isOfSessionRoute))
-    return allMatches().filter((match) => isOfSessionRoute(match) && hasPath(match))
   if (!isUncertain) return []
   const unmatched = allMatches().filter((match) => !satisfied.includes(match))
   return unmatched.filter((match) => hasPath(match) && hasRegex(match))

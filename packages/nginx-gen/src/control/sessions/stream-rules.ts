@@ -5,7 +5,6 @@
 // `undefined` if it is admitted. `isCertain` is always true here, because no match depends on a header or a regex. The
 // special candidate `noMatchSentinel` means that nginx closes the connection, without trying less specific hostnames.
 
-import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { evaluateAddressLists, unmapIpv4Address } from '../../read/annotations/address-lists.ts'
 import { serviceRefOf } from '../../read/model/location.ts'
@@ -47,12 +46,7 @@ function routeCandidate(
     // `sourceRanges.denied` already includes `block-cidrs`, so `blocked` is empty.
     if (evaluateAddressLists({ ...sourceRanges, blocked: [] }, unmapIpv4Address(session.clientAddress)) === 'denied')
       return { cause: 'address', object: gateway }
-    // A session may not name its Service: during an upgrade, nginx workers of kubewire 0.3.0 report none on an HTTPS
-    // port. Such a session is denied if every backendRef of the route lacks a required ReferenceGrant.
-    const targets =
-      session.services.length > 0 ? [] : rules.rulesOfRoute(printRef(route)).flatMap((rule) => rule.targets)
-    const lacksReferenceGrant = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)
-    return lacksReferenceGrant ? { cause: 'gone', object: route } : undefined
+    return undefined
   }
   return {
     owner: route,

@@ -49,7 +49,6 @@ it('omits the query string from the reasons, and does not deny sessions that it 
     graceSeconds: 240,
     endsShared: false,
   })
-  expect(decodeWorkerQuery({ sessions: [] })).toBeUndefined()
 })
 
 it('uses worker-shutdown-timeout as the grace period, and denies nothing if end-refused-sessions is false', () => {
@@ -57,11 +56,12 @@ it('uses worker-shutdown-timeout as the grace period, and denies nothing if end-
   expect(ask([web])).toMatchObject({ refusals: [false], graceSeconds: 120, timeoutSeconds: 120, endsShared: true })
 })
 
-it('decides on only one session when out of time, except for a worker of 0.3.0', () => {
-  const { ask } = start(simpleIngress('web', others, { path: '/x' }))
-  const text = 'socket 80\thttp\t192.0.2.1\tweb.example.org\tGET\tshop\tweb\tshop-tea-80\t \tNONE\t//a/../%78?b\t/old'
-  expect(ask([web, web], {}, false).refusals).toHaveLength(1)
-  expect(ask([{ text }, { text }], { sequence: undefined }, false).refusals).toEqual([barred, barred])
+it('decides on only one session when out of time', () => {
+  expect(start(simpleIngress('web', others)).ask([web, web], {}, false).refusals).toEqual([barred])
+})
+
+it.each([{ sequence: 1 }, { pid: 7 }])('rejects the incomplete query %j', (query) => {
+  expect(decodeWorkerQuery(query)).toBeUndefined()
 })
 
 it('reports the start of a grace period once, also for a request that was redirected to a denying rule', () => {

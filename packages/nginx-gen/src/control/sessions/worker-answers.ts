@@ -5,10 +5,10 @@
 // host. A worker submits each session once, and again when a response says that the rules of its site have changed. The
 // controller keeps state only for each site, not for each session.
 //
-// A worker numbers its queries 1, 2, 3, … in `sequence`. Workers of release 0.3.0, which may still be running after an
-// upgrade, send no number. In the JSON, a *refusal* is the reason why the current rules deny a session.
+// A worker numbers its queries 1, 2, 3, … in `sequence`. In the JSON, a *refusal* is the reason why the current rules
+// deny a session.
 
-import { printOwnerAndServices, type Session } from '../../read/model/session.ts'
+import { printOwnerAndServices } from '../../read/model/session.ts'
 import { nginxTimeToMs, sessionGraceMs } from './grace.ts'
 import { reauthorizeSession } from './reauthorize-session.ts'
 import { describeDenial, type SessionDenial } from './refusal.ts'
@@ -53,7 +53,7 @@ export interface WorkerResponse extends WorkerInstructions {
 /** The response for a worker, and what the controller should log about it. */
 export interface WorkerQueryResult {
   readonly answer: WorkerResponse
-  /** The denial of each session whose grace period begins now. It is empty for a worker of release 0.3.0. */
+  /** The denial of each session whose grace period begins now. */
   readonly newDenials: readonly SessionDenial[]
   /**
    * The reasons of the denied sessions that cannot be ended, because their HTTP/2 connection carries other requests.
@@ -63,7 +63,7 @@ export interface WorkerQueryResult {
 
 interface Worker {
   /** The sequence number of the worker's last query. */
-  sequence: number | undefined
+  sequence: number
   readonly sites: Map<string, Site>
   /** The sites whose rules have changed since the last response to this worker. */
   readonly newlyChangedSites: string[]
@@ -87,10 +87,7 @@ export class WorkerQueryHandler {
     return this.#lookupTracker.size
   }
 
-  /**
-   * Answers one query. It stops after the first session for which `hasTime` returns false, except that a worker of
-   * release 0.3.0 gets decisions on all its sessions.
-   */
+  /** Answers one query. It stops after the first session for which `hasTime` returns false. */
   answer(
     query: WorkerQuery,
     instructions: WorkerInstructions,
@@ -99,8 +96,6 @@ export class WorkerQueryHandler {
   ): WorkerQueryResult {
     this.#switchRules(rules)
     const worker = this.#updateWorker(query)
-    // A worker of release 0.3.0 submits all its sessions in every query, and needs all decisions at once.
-    const isLegacyWorker = query.sequence === undefined
     const refusals: (string | false)[] = []
     const notes: WorkerResponse['notes'][number][] = []
     const newDenials: SessionDenial[] = []
@@ -108,7 +103,6 @@ export class WorkerQueryHandler {
       const { site, denial, reason, newOwner } = this.#reauthorize(submitted, worker)
       refusals.push(reason ?? false)
       notes.push({ site, cause: denial?.cause, heir: newOwner })
-      if (isLegacyWorker) continue
       if (denial !== undefined && !submitted.wasRefused) newDenials.push(denial)
       if (!hasTime()) break
     }
@@ -123,11 +117,7 @@ export class WorkerQueryHandler {
       endsShared: instructions.endsShared || timeoutMs > 0,
       ...(timeoutMs > 0 && { timeoutSeconds: timeoutMs / 1000 }),
     }
-    return {
-      answer,
-      newDenials,
-      stuckSessionReasons: query.stuck.flatMap((entry) => describeStuckSession(entry, rules) ?? []),
-    }
+    return { answer, newDenials, stuckSessionReasons: query.stuck }
   }
 
   /** Drops the state that is kept for a worker. */
@@ -150,11 +140,11 @@ export class WorkerQueryHandler {
    */
   #updateWorker({ pid, sequence, closedSites }: WorkerQuery): Worker {
     const lastSequence = this.#workers.get(pid)?.sequence
-    const sequenceStep = lastSequence === undefined ? 0 : (sequence ?? 0) - lastSequence
-    // The state starts empty if the worker is unknown, sends no numbers, or is a new process with the same pid.
+    const sequenceStep = lastSequence === undefined ? 0 : sequence - lastSequence
+    // The state starts empty if the worker is unknown, or is a new process with the same pid.
     const startsOver = sequenceStep < 1
     if (startsOver) this.forget(pid)
-    const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), newlyChangedSites: [] }
+    const worker: Worker = this.#workers.get(pid) ?? { sequence, sites: new Map(), newlyChangedSites: [] }
     this.#workers.set(pid, worker)
     for (const site of closedSites.flatMap((name) => worker.sites.get(name) ?? [])) {
       this.#lookupTracker.forget(site)
@@ -204,14 +194,4 @@ interface DescribedDecision {
   readonly reason?: string | undefined
   /** The Ingress or route that has taken over the session. */
   readonly newOwner?: string | undefined
-}
-
-/**
- * Returns why a session that cannot be ended is denied. A worker of release 0.3.0 sends the session instead of the
- * reason.
- */
-function describeStuckSession(stuck: string | Session, rules: SessionRules): string | undefined {
-  if (typeof stuck === 'string') return stuck
-  const { refusal } = reauthorizeSession(stuck, rules)
-  return refusal && describeDenial(stuck, refusal)
 }

@@ -1,8 +1,5 @@
 // Decodes the query in which an nginx worker (lua/kubewire/session_watch.lua) asks the controller whether its open
 // sessions (long-lived requests and connections) are still authorized. "Refused" in a name means denied.
-//
-// Missing fields are tolerated, because a worker may run older Lua code: that of release 0.3.0 sends only `pid`,
-// `sessions` and `stuck`.
 
 import type { Session } from '../../read/model/session.ts'
 import { decodeSession, fieldsOf } from './decode-session.ts'
@@ -21,39 +18,35 @@ export interface SubmittedSession {
 export interface WorkerQuery {
   readonly pid: number
   /** One more than in the worker's last query. A larger step means that the worker missed a response. */
-  readonly sequence: number | undefined
+  readonly sequence: number
   readonly sessions: readonly SubmittedSession[]
   /** The sites (protocol, port and host) on which the worker no longer has a session. */
   readonly closedSites: readonly string[]
   /**
-   * The denied sessions whose grace period is over, but which stay open because closing their HTTP/2 connection would
-   * also end other requests. Current workers send the reason for each denial. A whole session is accepted too.
+   * Why each stuck session is denied. Its grace period is over, but it stays open because closing its HTTP/2 connection
+   * would also end other requests.
    */
-  readonly stuck: readonly (string | Session)[]
+  readonly stuck: readonly string[]
   /** The number of the worker's sessions that are denied but still open. */
   readonly refusedCount: number
   /** The number of sessions that the worker has ended since its last query, by cause of denial. */
   readonly endedCountsByCause: readonly (readonly [SessionDenial['cause'], number])[]
 }
 
-/** Decodes a parsed line of JSON. Returns `undefined` if it has no numeric `pid`. */
+/** Decodes a parsed line of JSON. Returns `undefined` if it has no numeric `pid` or `sequence`. */
 export function decodeWorkerQuery(value: unknown): WorkerQuery | undefined {
   const { pid, sequence, sessions, left, stuck, refusedCount, ended } = fieldsOf(value)
-  if (typeof pid !== 'number') return undefined
+  if (typeof pid !== 'number' || typeof sequence !== 'number') return undefined
   return {
     pid,
-    sequence: typeof sequence === 'number' ? sequence : undefined,
+    sequence,
     sessions: listOf(sessions).map(decodeSubmitted),
     // The worker calls them the sites that it has "left".
     closedSites: listOf(left).map(String),
-    stuck: listOf(stuck).flatMap((entry) => decodeStuck(entry) ?? []),
+    stuck: listOf(stuck).map(String),
     refusedCount: countOf(refusedCount),
     endedCountsByCause: denialCauses.map((cause) => [cause, countOf(fieldsOf(ended)[cause])]),
   }
-}
-
-function decodeStuck(value: unknown): string | Session | undefined {
-  return typeof value === 'string' ? value : decodeSession(value)
 }
 
 function decodeSubmitted(value: unknown): SubmittedSession {

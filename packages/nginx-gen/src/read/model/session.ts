@@ -63,9 +63,9 @@ export interface RequestSession extends CommonSession {
   readonly backend: string
   /**
    * The access rules that the worker applied, as tokens such as `basic`, `external`, `certificate`, or `any` for
-   * `satisfy any`. `undefined` for workers of version 0.3.0, which do not report them.
+   * `satisfy any`.
    */
-  readonly appliedAccessChecks: readonly string[] | undefined
+  readonly appliedAccessChecks: readonly string[]
   /**
    * The kinds of authentication that the request passed (`basic`, `external`), plus `certificate` if its server
    * requested a client certificate.
