@@ -2,6 +2,7 @@
 // API. It may change in any release.
 
 export { parseFieldPath } from '@kubewire/kube-model/internal'
+export { isCanary } from '@kubewire/nginx-gen/internal'
 export {
   auditIpvs,
   printIpvsAudit,

@@ -1,6 +1,7 @@
 // What `kubewire ingress compare` knows about the objects and the running ingress-nginx when it explains a difference.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
+import { isCanary as isCanaryIngress } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../cluster/controllers.ts'
 import type { Input } from '../input/input.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
@@ -17,8 +18,8 @@ export const stricterLink = 'docs/compat/ingress-nginx.md#stricter'
 export const improvementsLink = 'docs/compat/ingress-nginx.md#improvements'
 
 export function isCanary(ingress: ObjectRef | undefined, { snapshot, translation }: InferredController): boolean {
-  const annotations = ingress && snapshot.ingresses.get(ingress.name, ingress.namespace)?.metadata?.annotations
-  return annotations?.[`${translation.value.options.annotationsPrefix}/canary`] === 'true'
+  const object = ingress && snapshot.ingresses.get(ingress.name, ingress.namespace)
+  return isCanaryIngress(object, translation.value.options.annotationsPrefix)
 }
 
 /**

@@ -14,8 +14,3 @@ export function annotationOf(ingress: Ingress | undefined, name: string): string
 export function annotationPath(name: string): string {
   return `metadata.annotations["${annotationPrefix}${name}"]`
 }
-
-/** Reports whether an Ingress is a canary, which shares its paths with another Ingress on purpose. */
-export function isCanary(ingress: Ingress): boolean {
-  return annotationOf(ingress, 'canary') === 'true'
-}

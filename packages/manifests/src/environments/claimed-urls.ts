@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { printObjectRef, valuesAt } from '@kubewire/analysis/internal'
+import { isCanary, printObjectRef, valuesAt } from '@kubewire/analysis/internal'
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 
 /** Reports whether Ingresses or routes in two directories send the same host and path to a backend. */
@@ -20,7 +20,7 @@ export function hasUrlOfSeveralDirectories({ objects, positions }: Input): boole
 function claimsOf(object: KubeObject): readonly unknown[] {
   const rules = valuesAt(object, 'spec.rules')
   if (object.kind === 'Ingress') {
-    if (object.metadata?.annotations?.['nginx.ingress.kubernetes.io/canary'] === 'true') return []
+    if (isCanary(object)) return []
     return rules.flatMap((rule) =>
       valuesAt(rule, 'http.paths').map((path) => [valuesOr(rule, 'host', '')[0], valuesOr(path, 'path', '/')[0]]),
     )

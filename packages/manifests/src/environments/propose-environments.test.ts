@@ -78,6 +78,8 @@ it.each([
   ['two hosts', root, ingress('b.org', '/'), true],
   ['two paths', root, ingress('a.org', '/api'), true],
   ['a canary', root, ingress('a.org', '/', { 'nginx.ingress.kubernetes.io/canary': 'true' }), true],
+  ['a canary that says "True"', root, ingress('a.org', '/', { 'nginx.ingress.kubernetes.io/canary': 'True' }), true],
+  ['`canary: "false"`', root, ingress('a.org', '/', { 'nginx.ingress.kubernetes.io/canary': 'false' }), false],
   ['a header match', route(), route({ matches: [{ headers: [{ name: 'a', value: 'b' }] }] }), true],
   [
     'a redirect',

@@ -2,9 +2,10 @@
 // Service cannot be reached. nginx then returns 500 for every request.
 
 import { type ClusterSnapshot, type KubeObject, sortedObjects } from '@kubewire/kube-model'
+import { isCanary } from '@kubewire/nginx-gen/internal'
 import { configMapsAt, settingRefsOf } from '../../input/settings-references.ts'
 import { describeAuthError, resolveAuthService, runsIngressNginx } from '../../layers/external-auth.ts'
-import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
+import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { nginxModelOf } from '../translation-of.ts'
 

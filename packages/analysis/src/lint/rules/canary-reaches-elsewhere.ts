@@ -4,8 +4,8 @@
 
 import { type ClusterSnapshot, groupBy, type Ingress, printRef, sortedObjects } from '@kubewire/kube-model'
 import { defaultBackendName, type Model } from '@kubewire/nginx-gen'
+import { isCanary } from '@kubewire/nginx-gen/internal'
 import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
-import { isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { nginxModelOf, simulateRequestOutcome } from '../translation-of.ts'
 
@@ -35,7 +35,7 @@ export const canaryReachesElsewhere: LintRule = {
   check: (snapshot) => {
     const hostPathsReaching = indexCanaryHostPaths(nginxModelOf(snapshot))
     return sortedObjects(snapshot.ingresses)
-      .filter(isCanary)
+      .filter((ingress) => isCanary(ingress))
       .flatMap((ingress): LintFinding[] => {
         const declared = declaredPathsAndServices(ingress)
         const reaching = new Set([...declared.services].flatMap(hostPathsReaching))

@@ -3,7 +3,8 @@
 // `location ~* "^PATH"`, a case-insensitive prefix match.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
-import { annotationOf, isCanary } from '../ingress-annotations.ts'
+import { isCanary } from '@kubewire/nginx-gen/internal'
+import { annotationOf } from '../ingress-annotations.ts'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
 import { nginxModelOf } from '../translation-of.ts'
 

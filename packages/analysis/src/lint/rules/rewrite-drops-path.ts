@@ -2,8 +2,9 @@
 // it uses no capture group or one that the Ingress path lacks.
 
 import { type ClusterSnapshot, type Ingress, sortedObjects } from '@kubewire/kube-model'
+import { isCanary } from '@kubewire/nginx-gen/internal'
 import { exampleIngress, exampleService } from '../example-objects.ts'
-import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
+import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { simulateRequestOutcome } from '../translation-of.ts'
 

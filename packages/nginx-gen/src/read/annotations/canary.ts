@@ -2,8 +2,10 @@
 // with the same host and path. read/translate/canary.ts attaches it to that Ingress.
 // Source: ingress-nginx 1.15 annotations/canary.
 
+import type { KubeObject } from '@kubewire/kube-model'
 import { isValidPcre } from '../../language/values/compiles.ts'
 import { basicChars, basicCharsWithSpace, flag, integer, regexText } from '../../language/values/values.ts'
+import { defaultControllerOptions } from '../flags/controller-options.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { CanaryPolicy } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -157,4 +159,13 @@ export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
       cookie,
     }
   },
+}
+
+/** Reports whether an Ingress is a canary. The object need not be valid. */
+export function isCanary(
+  ingress: KubeObject | undefined,
+  prefix: string = defaultControllerOptions.annotationsPrefix,
+): boolean {
+  const text = ingress?.metadata?.annotations?.[`${prefix}/canary`]
+  return typeof text === 'string' && flag.parse(text.trim()) === true
 }

@@ -6,6 +6,7 @@
 
 import { creationTimeMs, type Ingress, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { flag, splitList } from '../../language/values/values.ts'
+import { isCanary } from '../annotations/canary.ts'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
 import { aliasPatterns, ingressHostPattern, type ServerNamePattern } from './name-pattern.ts'
 
@@ -42,17 +43,18 @@ export const shareHostsAnnotation = 'kubewire/share-hosts-with'
 
 /** Returns the names that an Ingress serves, redirects from, attaches a canary to, or lists in `spec.tls`. */
 export function listHostClaims(
-  { metadata, spec }: Ingress,
+  ingress: Ingress,
   prefix: string = defaultControllerOptions.annotationsPrefix,
 ): readonly HostClaim[] {
+  const { metadata, spec } = ingress
   const annotationText = (name: string): string => metadata?.annotations?.[`${prefix}/${name}`]?.trim() ?? ''
   const annotationField = (name: string): string => `metadata.annotations["${prefix}/${name}"]`
-  const isCanary = flag.parse(annotationText('canary')) === true
-  const source = isCanary ? 'canary' : 'rule'
+  const isOfCanary = isCanary(ingress, prefix)
+  const source = isOfCanary ? 'canary' : 'rule'
   const claims = (spec?.rules ?? []).map(
     ({ host }, index): HostClaim => ({ ...ingressHostPattern(host), source, fieldPath: `spec.rules[${index}].host` }),
   )
-  const redirectsWww = !isCanary && flag.parse(annotationText('from-to-www-redirect'))
+  const redirectsWww = !isOfCanary && flag.parse(annotationText('from-to-www-redirect'))
   if (redirectsWww)
     for (const { name } of claims.filter(({ match }) => match === 'exact'))
       claims.push({
@@ -62,9 +64,9 @@ export function listHostClaims(
       })
   // If the Ingress has no rules or is a canary, its default backend claims the catch-all host, as a rule without a host
   // does.
-  if (spec?.defaultBackend !== undefined && (isCanary || claims.length === 0))
+  if (spec?.defaultBackend !== undefined && (isOfCanary || claims.length === 0))
     claims.push({ ...ingressHostPattern(undefined), source, fieldPath: 'spec.defaultBackend' })
-  const aliases = isCanary ? [] : splitList(annotationText('server-alias'))
+  const aliases = isOfCanary ? [] : splitList(annotationText('server-alias'))
   for (const pattern of aliases.flatMap(aliasPatterns))
     claims.push({ ...pattern, source: 'alias', fieldPath: annotationField('server-alias') })
   for (const [index, { hosts }] of (spec?.tls ?? []).entries())

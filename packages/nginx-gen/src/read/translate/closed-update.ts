@@ -5,6 +5,7 @@ import type { Ingress } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { flag, splitList } from '../../language/values/values.ts'
+import { isCanary } from '../annotations/canary.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import {
   annotationTextsOf,
@@ -18,7 +19,6 @@ import {
   type ClosingMode,
   closedMarker,
   closedRules,
-  isCanary,
   pathKeyOf,
   usesRegexPaths,
 } from './closed-version.ts'
@@ -44,7 +44,7 @@ export function buildClosedUpdate(
   const closedVersion = buildClosedVersionIfProtected(current, context, mode)
   if (closedVersion === undefined) return undefined
   // A canary gives its hosts no settings.
-  const previous = isCanary(lastGood, context) ? {} : lastGood
+  const previous = isCanary(lastGood, context.options.annotationsPrefix) ? {} : lastGood
   const currentRules = closedVersion.spec?.rules ?? []
   const usesRegex = usesRegexPaths(current, context)
   const previousRules = closedRules(previous, context, 'whole', usesRegex)

@@ -9,6 +9,7 @@ import type { Ingress, IngressPath } from '@kubewire/kube-model'
 import { captureGroupNames } from '../../language/syntax/snippet.ts'
 import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { flag } from '../../language/values/values.ts'
+import { isCanary } from '../annotations/canary.ts'
 import { withoutCaptureNames } from '../annotations/captures.ts'
 import { isValidPathRegex } from '../annotations/rewrite.ts'
 import {
@@ -77,7 +78,8 @@ export function buildClosedVersionIfProtected(
   mode: ClosingMode = 'whole',
 ): Ingress | undefined {
   const isProtected = closedMarkerOf(ingress) !== undefined || listDeclaredProtections(ingress, context).length > 0
-  if (!isProtected || isCanary(ingress, context)) return undefined
+  // A canary needs no closed version, since the access rules of its main Ingress apply.
+  if (!isProtected || isCanary(ingress, context.options.annotationsPrefix)) return undefined
   return buildClosedVersion(ingress, context, mode, mode === 'routed' ? undefined : hostProtectionOf(ingress, context))
 }
 
@@ -90,7 +92,7 @@ export function buildStrictClosedVersion(
   context: ProtectionsContext,
   hostProtection?: HostProtection,
 ): Ingress | undefined {
-  return isCanary(ingress, context)
+  return isCanary(ingress, context.options.annotationsPrefix)
     ? undefined
     : buildClosedVersion(ingress, context, 'whole', hostProtection ?? hostProtectionOf(ingress, context))
 }
@@ -101,11 +103,6 @@ export function describeClosedVersion(closedVersion: Ingress): string {
   if (hostProtection === undefined) return 'its paths get 503'
   const status = hostProtection === 'server-snippet' ? 503 : 403
   return `all requests for its hosts get ${status}`
-}
-
-/** A canary needs no closed version, since the access rules of its main Ingress apply. */
-export function isCanary(ingress: Ingress, { options }: ProtectionsContext): boolean {
-  return flag.parse(annotationTextsOf(ingress, options).get('canary') ?? '') === true
 }
 
 /** Returns the certain or possible host-wide protection of an Ingress, if any. */
