@@ -1,7 +1,7 @@
 // What each package offers, as reports that are reviewed like code: `docs/api/<package>.api.md`, one for each entry, made
 // by api-extractor from the declarations in `dist`. `tsx tools/docs/write-api-reports.ts [--check]`.
 
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import {
@@ -11,7 +11,6 @@ import {
   type ExtractorLogLevel,
   type IConfigFile,
 } from '@microsoft/api-extractor'
-import { printExportsPage } from '../reference/exports-page.ts'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const reportFolder = join(root, 'docs/api')
@@ -37,9 +36,6 @@ const changed = entries.filter(writeReport).map(({ name }) => name)
 const wanted = new Set(entries.map(({ name }) => `${name}.api.md`))
 const left = readdirSync(reportFolder).filter((file) => file.endsWith('.api.md') && !wanted.has(file))
 if (!isCheck) for (const file of left) rmSync(join(reportFolder, file))
-const exportsPage = join(root, 'docs/reference/exports.md')
-if (!isCheck) writeFileSync(exportsPage, printExportsPage(root))
-else if (readFileSync(exportsPage, 'utf8') !== printExportsPage(root)) changed.push('../reference/exports')
 if (isCheck) {
   for (const name of changed) console.log(`the report ${name} is not what the package offers`)
   for (const file of left) console.log(`docs/api/${file} belongs to no entry`)
