@@ -1,5 +1,19 @@
 // How long an endpoint change takes to reach traffic in a large dual-stack cluster, from the proxy's start onwards.
-// Needs root, and `pnpm originals` for kube-proxy. docs/performance.md describes the method.
+// Needs root, and `pnpm originals` for kube-proxy.
+//
+// The proxy has its default sync periods. From its start onwards, the endpoint of one further Service changes every
+// 0.4 s, and a connection every 0.1 s shows which change the rules have. "First" is the time from the start of the
+// process until a change is applied. "Later" is the longest wait of a change after that. The cases differ in the rules
+// that the kernel has at the start:
+//
+//   new      none
+//   restart  those of the same backend
+//   switch   those of nftables mode for an iptables backend, and otherwise those of iptables-nft
+//
+// In a `-busy` case, another program also commits to nftables four times a second.
+//
+// For docs/performance.md, each program has a run of its own, and kube-proxy-ts writes the earlier rules for both. The
+// page shows the best and the worst figure of all cases and both IP families.
 //
 // `pnpm bench:proxy delay [OPTION…]` prints a Markdown table, row by row. The first three options take lists with commas.
 //

@@ -7,7 +7,7 @@
 //
 // With iptables-nft, the cost of a transaction depends on what it mentions, so unchanged chains are omitted, and large
 // dispatch chains such as KUBE-SERVICES are edited rule by rule. With legacy iptables, every transaction copies the
-// whole table, so all edits go into one. For measurements, see docs/compat/kube-proxy.md.
+// whole table, so all edits go into one. For these costs, see docs/development/performance-limits.md.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import { type Ruleset, type TableName, tableNames } from '../ruleset/ruleset.ts'
