@@ -1,6 +1,9 @@
 // Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-transport.ts. The filter's Service
 // and path are not in nginx.conf, so that changing them needs no reload. Lua reads them from the routing table in
 // shared memory, and sets `$gateway_auth_host` and `$gateway_auth_target` (the URI) for each subrequest.
+//
+// `auth_request` reads no response body, so nginx reuses the connection only after a response without one. Lua's own
+// subrequests do read it, but are not reliable with HTTP/2.
 
 import { hashText } from '../../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal, lua, word } from '../../../language/syntax/node.ts'
