@@ -1,5 +1,10 @@
-// Mutates a working cluster, and checks the workflow of `init --ci` against `explain`. `pnpm test:properties` sets
-// KUBEWIRE_SEED, and KUBEWIRE_MUTATIONS is the number of edits per category and seed.
+// The CI workflow that `init --ci` generates must fail for an edit that starts or stops a connection, and pass for a
+// harmless edit. The test changes one reference of a working cluster at a time, and `explain` on the whole cluster says
+// whether a connection changed.
+//
+// As in real repositories, the files may lack some kinds of object, such as the Gateways. Directories may also be added,
+// renamed or removed after `init`. `pnpm test:properties` sets KUBEWIRE_SEED, and KUBEWIRE_MUTATIONS is the number of
+// edits per category and seed.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
