@@ -2,8 +2,8 @@
 // backend can tell apart. KUBEWIRE_SEED chooses other combinations of annotations.
 //
 // The test converts an Ingress for each annotation that ingress2gateway converts, and for seeded combinations. It sends
-// the same requests before and after the switch, and compares the status, `Location`, cookies, CORS headers as a browser
-// reads them, and what the backend receives.
+// the same requests before and after the switch, and compares the status, `Location`, cookies, CORS headers as a
+// browser reads them, and what the backend receives.
 
 import { readFileSync } from 'node:fs'
 import { diffIngress } from '@kubewire/analysis'

@@ -1,6 +1,7 @@
 // A rejected update of an Ingress neither opens its own paths nor closes those of others. The test generates Ingresses
 // that share hosts and aliases, and updates one of them with a mistake that gets it rejected. It compares the responses
-// with those of two controllers that reject nothing: one without the update, and one with the update but not the mistake.
+// with those of two controllers that reject nothing: one without the update, and one with the update but not the
+// mistake.
 //
 // `KUBEWIRE_SEED` is the first seed. `KUBEWIRE_SEEDS` or `KUBEWIRE_FUZZ_SECONDS` says how many follow.
 

@@ -1,8 +1,8 @@
 // No assertion about a request passes unless it is true of ingress-ts on real nginx. KUBEWIRE_SEEDS=500 tries that many
 // directories of manifests, from KUBEWIRE_SEED on. referee.kernel.ts does the same for Services and DNS.
 //
-// Scenarios, matchers and `explain` judge the requests that nginx gets, with random annotations and ConfigMap keys. So a
-// new annotation or key needs a sample value in assertions/settings.ts, or a reason there to have none.
+// Scenarios, matchers and `explain` judge the requests that nginx gets, with random annotations and ConfigMap keys. So
+// a new annotation or key needs a sample value in assertions/settings.ts, or a reason there to have none.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -2,9 +2,9 @@
 // harmless edit. The test changes one reference of a working cluster at a time, and `explain` on the whole cluster says
 // whether a connection changed.
 //
-// As in real repositories, the files may lack some kinds of object, such as the Gateways. Directories may also be added,
-// renamed or removed after `init`. `pnpm test:properties` sets KUBEWIRE_SEED, and KUBEWIRE_MUTATIONS is the number of
-// edits per category and seed.
+// As in real repositories, the files may lack some kinds of object, such as the Gateways. Directories may also be
+// added, renamed or removed after `init`. `pnpm test:properties` sets KUBEWIRE_SEED, and KUBEWIRE_MUTATIONS is the
+// number of edits per category and seed.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

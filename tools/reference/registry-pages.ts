@@ -168,17 +168,16 @@ export async function printLintPage(root: string): Promise<string | undefined> {
   if (rules === undefined) return undefined
   return page(
     'Lint rules',
-    'The rules of `kubewire lint`; `--list` prints a line for each. An *error* is broken configuration,\na *warning* is probably unintended, and a ' +
-      '*note* is a suggestion that never fails a run.\nTo suppress a rule for one object until a date, add the ' +
-      'annotation `lint.kubewire/RULE: "until YYYY-MM-DD: REASON"`.',
+    'The rules of `kubewire lint`, each with a manifest that triggers it. `--list` prints a line for each rule.\n\n' +
+      'An *error* is broken configuration, a *warning* is probably unintended, and a *note* is a suggestion that ' +
+      'never fails a run.\nTo suppress a rule for one object until a date, add the annotation ' +
+      '`lint.kubewire/RULE: "until YYYY-MM-DD: REASON"`.',
     rules.flatMap(({ id, severity, summary, docs, example }) => [
       `## ${id}`,
       '',
       `*${severity}*: ${summary}.`,
       '',
       docs,
-      '',
-      'Example that triggers the rule:',
       '',
       '```yaml',
       example.trimEnd(),
