@@ -2,6 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { withTempRepository } from '../fixtures/repository.ts'
+import { loadEnvironment } from './load-environment.ts'
 import { proposeEnvironments } from './propose-environments.ts'
 
 function proposeFor(name, text) {
@@ -97,4 +99,14 @@ it.each([
   }
   const listed = Object.values(proposeEnvironments(directory)).flatMap(({ sources }) => sources)
   expect(listed.map((source) => source.directory)).toEqual(isListed ? ['k8s'] : ['k8s/eu', 'k8s/us'])
+})
+
+it('renders each source once', () => {
+  const rendered = []
+  const render = (environment) => {
+    rendered.push(...environment.sources.map(({ directory }) => directory))
+    return loadEnvironment(environment)
+  }
+  withTempRepository({ 'dev/web.yaml': service, 'prod/web.yaml': service }, (root) => proposeEnvironments(root, render))
+  expect(rendered.sort()).toEqual(['dev', 'prod'])
 })

@@ -78,7 +78,20 @@ export function proposeEnvironments(
   const config: RepositoryConfig = { directory, root, settings: { environments: {}, exclude: excluded } }
   const index = createFileIndex(config)
   const environmentOf = (source: EnvironmentSource): Environment => ({ name: '', config, sources: [source] })
-  const selection = new SourceSelection((source) => pathsReadBy(environmentOf(source), render))
+  const inputs = new Map<string, Input | undefined>()
+  const inputOf = (source: EnvironmentSource): Input | undefined => {
+    const key = JSON.stringify(source)
+    if (!inputs.has(key)) inputs.set(key, tryRendering(environmentOf(source), render))
+    return inputs.get(key)
+  }
+  /** Also returns undefined if a chart lacks a dependency, or if there are no objects. */
+  const wholeInputOf = (source: EnvironmentSource): Input | undefined => {
+    const input = inputOf(source)
+    return input && tryRendering(environmentOf(source), (one) => requireRenderedEnvironment(one, input))
+  }
+  const selection = new SourceSelection(
+    (source) => new Set(inputOf(source)?.readPaths?.map((path) => resolve(root, path))),
+  )
   const manifests = tree.files.filter(
     (file) => kindsIn(file).length > 0 && !basename(file.name).startsWith('kustomization.'),
   )
@@ -111,10 +124,12 @@ export function proposeEnvironments(
   const possibleValuesFiles = tree.files.filter(
     (file) => !manifests.includes(file) && !selection.hasRead(file.name) && /\.ya?ml$/.test(file.name),
   )
-  addChartSources(selection, tree, possibleValuesFiles, (source) => isDeployable(environmentOf(source), render))
+  const rendersValidObjects = (source: EnvironmentSource): boolean =>
+    wholeInputOf(source)?.problems.some(isFailingProblem) === false
+  addChartSources(selection, tree, possibleValuesFiles, rendersValidObjects)
   // What an ArtifactGenerator deploys belongs to its Flux cluster, although rendering does not follow it.
   const artifactDirectories = selection.chosen
-    .flatMap(({ source }) => tryRendering(environmentOf(source), render) ?? [])
+    .flatMap(({ source }) => inputOf(source) ?? [])
     .flatMap((input) => findArtifactDirectories(input, root))
   const isArtifact = (path: string): boolean => artifactDirectories.some((one) => isInside(resolve(path), one))
   const chosen = selection.chosen.map((one) =>
@@ -123,7 +138,7 @@ export function proposeEnvironments(
   const unreadManifests = manifests.filter(({ name }) => !selection.hasRead(name) && !isArtifact(name))
   // A source with an unreadable file refers to nothing, because it would leave its whole group without tests.
   const objectsOf = (source: EnvironmentSource): Input['objects'] => {
-    const input = tryRendering(environmentOf(source), render)
+    const input = inputOf(source)
     return input === undefined || input.problems.some(isUnreadableInput) ? [] : input.objects
   }
   const supporting = findSupportingSources(tree, unreadManifests, chosen).map(withNamespace)
@@ -143,7 +158,7 @@ export function proposeEnvironments(
       ...manifests.map(({ name }) => resolve(name)).filter(createOutsideTest(plainPaths)),
     ],
     isExcluded: buildExclusionFilter(config),
-    render: (path) => tryRendering(environmentOf({ directory: relativePath(path) }), render),
+    render: (path) => inputOf({ directory: relativePath(path) }),
   })
   const isOutside = createOutsideTest(parents)
   const isOutsideParents = (source: EnvironmentSource): boolean => isOutside(absolutePathOf(source))
@@ -156,7 +171,7 @@ export function proposeEnvironments(
     const path = absolutePathOf(source)
     const generated = generatedAt(path)
     const mayJoin = source.kustomization !== undefined || (generated !== undefined && source.values === undefined)
-    const input = mayJoin && !isArtifact(path) ? renderWhole(environmentOf(source), render) : undefined
+    const input = mayJoin && !isArtifact(path) ? wholeInputOf(source) : undefined
     if (input === undefined || input.problems.some(isUnreadableInput)) return []
     return { source, segments: relative(root, path).split('/'), objects: input.objects, generated }
   })
@@ -358,20 +373,6 @@ function tryRendering(environment: Environment, render: (environment: Environmen
     if (error instanceof InputError) return undefined
     throw error
   }
-}
-
-function pathsReadBy(environment: Environment, render: (environment: Environment) => Input): ReadonlySet<string> {
-  return new Set(tryRendering(environment, render)?.readPaths?.map((path) => resolve(environment.config.root, path)))
-}
-
-/** Also returns undefined if a chart lacks a dependency, or if there are no objects. */
-function renderWhole(environment: Environment, render: (environment: Environment) => Input): Input | undefined {
-  return tryRendering(environment, (one) => requireRenderedEnvironment(one, render(one)))
-}
-
-/** Reports whether an environment renders objects that the API server would accept. */
-function isDeployable(environment: Environment, render: (environment: Environment) => Input): boolean {
-  return renderWhole(environment, render)?.problems.some(isFailingProblem) === false
 }
 
 /** Reports whether a file below `chart` belongs to another chart that is nested in it. */
