@@ -4,7 +4,8 @@
 const stageWord =
   /(?:^|[-_.])((?:dev|development|qa|uat|stg|staging|(?:pre|non)[-_]?prod(?:uction)?|prd|prod|production)\d*)(?:$|[-_.])/i
 /** These words also start names such as `local-path-provisioner`, so they count only as a whole name. */
-const ambiguousStageName = /^(?:develop|test|testing|stage|local|demo|sandbox|preview|live)\d*$/i
+const ambiguousStageName =
+  /^(?:develop|test|tst|testing|int|sit|perf|acc|acceptance|stage|local|demo|sandbox|preview|live)\d*$/i
 
 /** A directory whose subdirectories are alternatives, whatever their names. */
 export const collectionName: RegExp = /^(?:envs?|environments|clusters|regions|stages|overlays|examples|samples)$/i
@@ -28,9 +29,13 @@ const clusterWord = new RegExp(
   `^(?:cluster|k8s|k3s|k3d|kind|minikube|eks|gke|aks|aws|gcp|azure|onprem|dc|region|zone|(?:${direction})?(?:${region})|${direction}|hub|spoke|mgmt|management|workload|primary|secondary|dr|blue|green)\\d*$`,
 )
 
-/** True for `cluster-a`, `eu-west-1` and `prod-eks`, but not for `cluster-issuer` or `redis-cluster`. */
+/** True for `cluster-a`, `eu-west-1`, `prod-eks` and `prod-a`, but not for `cluster-issuer` or `redis-cluster`. */
 export function isClusterName(name: string): boolean {
   const words = name.toLowerCase().split(/[-_.]/)
   const isSuffix = (word: string): boolean => /^\d*[a-z]?$/.test(word) || isStageName(word)
-  return words.some((word) => clusterWord.test(word)) && words.every((word) => clusterWord.test(word) || isSuffix(word))
+  const hasSuffixedStage = words.length > 1 && isStageName(words[0] ?? '')
+  return (
+    (hasSuffixedStage || words.some((word) => clusterWord.test(word))) &&
+    words.every((word) => clusterWord.test(word) || isSuffix(word))
+  )
 }

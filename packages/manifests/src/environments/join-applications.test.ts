@@ -34,6 +34,7 @@ describe.runIf(hasRenderers)('overlays', () => {
     },
     { home: 'a/home aws/home' },
     { prod: 'k8s/a-prod k8s/b-prod', 'a-dev': 'k8s/a-dev' },
+    { prod: 'k8s/prod-db k8s/prod-web' },
     { 'cluster-a': 'x/cluster-a y/cluster-a', 'cluster-b': 'x/cluster-b y/cluster-b' },
   ])('are joined by stage as %j', (expected) => {
     expect(propose(overlays(Object.values(expected).join(' ')))).toEqual(expected)
@@ -49,8 +50,38 @@ describe.runIf(hasRenderers)('overlays', () => {
     'apps/a apps/b',
     'web/prod web/prod-dr',
     'non-prod/app pre-prod/app',
+    'web/prod-a web/prod-b',
+    'int/app perf/app',
   ])('%s stay apart', (paths) => {
     expect(Object.values(propose(overlays(paths))).sort()).toEqual(paths.split(' '))
+  })
+
+  const ingressIn = (namespace, host, annotations = {}) => ({
+    ...object('networking.k8s.io/v1 Ingress', '', {
+      rules: [{ host, http: { paths: [{ path: '/', backend: { service: { name: 'web', port: { number: 80 } } } }] } }],
+    }),
+    metadata: { name: 'web', namespace, annotations },
+  })
+
+  it('stay apart below directories that each have a copy of one Ingress', () => {
+    const files = {
+      ...overlays('prod/oslo/db prod/rome/db'),
+      ...overlay('prod/oslo/web', ingressIn('oslo', 'example.org')),
+      ...overlay('prod/rome/web', ingressIn('rome', 'example.org')),
+    }
+    expect(Object.values(propose(files))).toEqual(['prod/oslo/db prod/oslo/web', 'prod/rome/db prod/rome/web'])
+  })
+
+  it.each([
+    ['no host', ingressIn('a', undefined), ingressIn('b', undefined)],
+    ['one name', ingressIn('a', 'example.org'), ingressIn('a', 'example.org')],
+    [
+      'a canary',
+      ingressIn('a', 'example.org'),
+      ingressIn('b', 'example.org', { 'nginx.ingress.kubernetes.io/canary': 'true' }),
+    ],
+  ])('are joined despite Ingresses with equal rules and %s', (_, a, b) => {
+    expect(propose({ ...overlay('a/prod', a), ...overlay('b/prod', b) })).toEqual({ prod: 'a/prod b/prod' })
   })
 
   it('one that does not render stays apart', () => {

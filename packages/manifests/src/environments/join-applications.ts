@@ -1,7 +1,7 @@
 // Decides which applications `kubewire init` proposes as one environment, because a policy of one may admit the Pods
 // of another: the overlays of one stage, and the directories of one ApplicationSet.
 
-import { printObjectRef } from '@kubewire/analysis/internal'
+import { printObjectRef, valuesAt } from '@kubewire/analysis/internal'
 import { deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import type { GeneratedDirectory } from '../gitops/application-sets.ts'
 import type { EnvironmentSource } from './config-schema.ts'
@@ -39,14 +39,42 @@ function findOverlaysOfStages(applications: readonly Application[]): readonly (r
         if ((stage === undefined && !sharesLastSegment) || collectionName.test(segments[index - 1] ?? '')) return []
         // `prod` beside `prod-dr` names a stage, not an application.
         if (name === stage) return []
-        return { application, name, key: JSON.stringify([segments.with(index, ''), stage]) }
+        const directory = segments.slice(0, index + 1).join('/')
+        return { application, name, directory, key: JSON.stringify([segments.with(index, ''), stage]) }
       })
     })
-  return [...groupBy(variants, ({ key }) => key).values()].map((siblings) => {
+  const groups = [...groupBy(variants, ({ key }) => key).values()]
+  const alternatives = new Set(groups.flatMap(findCopies).map(({ directory }) => directory))
+  return groups.map((siblings) => {
     // A single name such as `aws` or `cluster` is that of an application.
     const clusters = siblings.filter(({ name }) => isClusterName(name))
-    return siblings.filter((one) => clusters.length < 2 || !clusters.includes(one)).map((one) => one.application)
+    return siblings
+      .filter((one) => !alternatives.has(one.directory) && (clusters.length < 2 || !clusters.includes(one)))
+      .map((one) => one.application)
   })
+}
+
+/** Returns the siblings that have one Ingress or route under different names or namespaces, as for two sites. */
+function findCopies<Sibling extends { readonly application: Application }>(
+  siblings: readonly Sibling[],
+): readonly Sibling[] {
+  const routes = siblings.flatMap((sibling) =>
+    sibling.application.objects.filter(servesOwnHost).map((object) => ({ sibling, object })),
+  )
+  return [...groupBy(routes, ({ object }) => JSON.stringify(valuesAt(object, 'spec'))).values()].flatMap((equal) =>
+    equal.flatMap(({ sibling, object }) =>
+      equal.some((other) => other.sibling !== sibling && printObjectRef(other.object) !== printObjectRef(object))
+        ? [sibling]
+        : [],
+    ),
+  )
+}
+
+/** A canary, a redirect or a rule without a host may be equal in two applications of one cluster. */
+function servesOwnHost(object: KubeObject): boolean {
+  const has = (path: string): boolean => valuesAt(object, path).length > 0
+  if (object.kind !== 'Ingress') return has('spec.hostnames') && has('spec.rules.backendRefs')
+  return has('spec.rules.host') && object.metadata?.annotations?.['nginx.ingress.kubernetes.io/canary'] !== 'true'
 }
 
 /** Returns the sources that one ApplicationSet deploys to one cluster, by stage. */
