@@ -131,6 +131,7 @@ describe('the directories of an ApplicationSet', () => {
     ['team-{{ .path.basenameNormalized }}', ['apps/My_db@my-db apps/demo@demo']],
     ['{{path[1]}}', ['apps/My_db@my-db apps/demo@demo']],
     ['{{ .path.path | base }}', ['apps/My_db@my-db apps/demo@demo']],
+    ['{{if eq .path.basename "dns"}}dns{{else}}{{.path.basename}}{{end}}', ['apps/My_db@my-db apps/demo@demo']],
     ['shop', ['apps/My_db', 'apps/demo']],
     ['{{namespace}}', ['apps/My_db', 'apps/demo']],
   ])('with the namespace %s give %j', (namespace, expected) => {
@@ -141,6 +142,10 @@ describe('the directories of an ApplicationSet', () => {
     ['a matrix', { matrix: { generators: [{ clusters: {} }, directories('apps/*')] } }, ['apps/a@a apps/b@b']],
     ['a files generator', { git: { files: [{ path: 'apps/**/all.yaml' }] } }, ['apps/a@a apps/b@b']],
     ['an exclusion', directories('apps/*', { path: 'apps/b', exclude: true }), ['apps/a@a', 'apps/b']],
+    ['two stars as one', directories('apps/**'), ['apps/a@a apps/b@b']],
+    ['two stars, which are never none', directories('**/apps/*'), ['apps']],
+    ['a range', directories('apps/[a-z]'), ['apps/a@a apps/b@b']],
+    ['a reversed range', directories('apps/[a-Z]'), ['apps']],
     ['another parent', directories('other/*'), ['apps']],
   ])('follow %s', (_, generator, expected) => {
     expect(proposeWithSet(plain('apps/a apps/b'), generator, '{{path.basename}}')).toEqual(expected)

@@ -57,6 +57,10 @@ function createLookup(
   const [namespaceTemplate = '', name = '', server = ''] = ['namespace', 'name', 'server'].map(
     (key) => textOf(destinationOf(git)[key]) ?? textOf(destinationOf(spec)[key]),
   )
+  // Go's `path.Match`, which Argo CD uses for directories, takes `**` as `*`.
+  const directories = listOf(git['directories'])
+    .map(fieldsOf)
+    .map((entry) => ({ ...entry, path: textOf(entry['path'])?.replaceAll(/\*+/g, '*') }))
   return (path) => {
     const segments = path.split('/')
     for (let length = segments.length; length > 0; length--) {
@@ -64,13 +68,14 @@ function createLookup(
       const directory = own.join('/')
       // A files generator takes the directory of each file that it matches.
       const pattern =
-        findPattern(git['directories'], directory) ??
+        findPattern(directories, directory) ??
         filesByDirectory
           .get(directory)
           ?.map((file) => findPattern(git['files'], file))
           .find(Boolean)
       if (pattern === undefined) continue
-      const namespace = usedSegments(namespaceTemplate, own, pattern)
+      // A condition may use a segment a second time.
+      const namespace = [...new Set(usedSegments(namespaceTemplate, own, pattern))]
         .join('-')
         .toLowerCase()
         .replaceAll(/[^a-z0-9]+/g, '-')

@@ -156,5 +156,10 @@ export function matchesGlob(glob: string, path: string): boolean {
     const isCharacterClass = token.length > 1
     return isCharacterClass ? token.replace('!', '^') : `\\${token}`
   })
-  return new RegExp(`^${pattern}$`).test(path)
+  try {
+    return new RegExp(`^${pattern}$`).test(path)
+  } catch {
+    // A reversed range, such as `[a-Z]`, matches nothing.
+    return false
+  }
 }
