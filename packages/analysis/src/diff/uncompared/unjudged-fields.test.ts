@@ -210,6 +210,35 @@ describe('against a cluster', () => {
   })
 })
 
+describe('a list whose items have fields that are not judged', () => {
+  const http = { name: 'http', port: 80, appProtocol: 'http' }
+  const grpc = { name: 'grpc', port: 90, appProtocol: 'grpc' }
+  const withPorts = (...ports) => service('web', { ports })
+  const to = (hostname) => ({ filters: [{ type: 'RequestRedirect', requestRedirect: { hostname } }] })
+  const api = routeRuleTo('web', { path: { type: 'PathPrefix', value: '/api' } })
+  const withRules = (...rules) => [...app('web'), gateway('edge'), route('web', rules)]
+  const plain = { name: 'a', port: 80, protocol: 'HTTP' }
+  const passthrough = { name: 'b', port: 443, protocol: 'TLS', tls: { mode: 'Passthrough' } }
+  const withListeners = (...listeners) => [...app('web'), gateway('edge', { listeners }), route('web', [api])]
+
+  it.each([
+    ['ports are reordered', withPorts(http, grpc), withPorts(grpc, http)],
+    ['a port is added', withPorts(http), withPorts(grpc, http)],
+    ['rules are reordered', withRules(to('a.test'), api), withRules(api, to('a.test'))],
+    ['listeners are reordered', withListeners(plain, passthrough), withListeners(passthrough, plain)],
+  ])('needs no review if %s', (_, before, after) => {
+    expect(reviewOf(before, after)).toBe('')
+  })
+
+  it.each([
+    ['ports swap a field', withPorts(http, grpc), withPorts({ ...grpc, port: 80 }, { ...http, port: 90 })],
+    ['a new port has a typo', withPorts(http), withPorts(http, { name: 'b', port: 90, targetport: 1 })],
+    ['another rule comes to win', withRules(to('a.test'), to('b.test')), withRules(to('b.test'), to('a.test'))],
+  ])('needs review if %s', (_, before, after) => {
+    expect(reviewOf(before, after)).toContain('fields that are not evaluated')
+  })
+})
+
 describe("an Ingress's certificate", () => {
   const certificate = (secretName) => object('cert-manager.io/v1 Certificate', secretName, { secretName })
   const issuer = { 'cert-manager.io/cluster-issuer': 'ca' }

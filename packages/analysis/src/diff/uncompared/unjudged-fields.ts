@@ -7,6 +7,7 @@ import { digestOf, fieldPath, leafDigests } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { templateOf } from '../../input/known-pods.ts'
+import { valuesAt } from '../../input/values-at.ts'
 import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { namespaceNameLabel } from '../../policy/network-policy.ts'
 import { uniqueByJsonKey } from '../samples/clients.ts'
@@ -96,17 +97,37 @@ function pairDigests(
   scope: FieldScope,
   isLive: boolean,
 ): readonly [readonly NamedDigests[], readonly NamedDigests[]] {
-  const changesKind = new Set(definitions.flat().map(({ kind }) => kind)).size > 1
+  const all = definitions.flat()
+  const changesKind = new Set(all.map(({ kind }) => kind)).size > 1
   const digestsOf = (object: KubeObject): DigestsByPath =>
-    reviewedDigestsOf(changesKind ? withOnlyPods(object) : withApiDefaults(object), scope)
+    reviewedDigestsOf(changesKind ? withOnlyPods(object) : withApiDefaults(withEditedItems(object, all)), scope)
   const newDigests = definitions[1].map(digestsOf)
   // A cluster adds defaults and the marks of its controllers, so a field that the files do not set is left out.
   const isCompared = (path: string): boolean => !isLive || newDigests.some((values) => path in values)
   const oldDigests = definitions[0].map((object) => filterPaths(digestsOf(object), isCompared))
   // A further definition that equals another is no edit.
-  const named = (all: readonly DigestsByPath[]): readonly NamedDigests[] =>
-    (oldDigests.length === newDigests.length ? all : uniqueByJsonKey(all, digestOf)).map((values) => [name, values])
+  const named = (side: readonly DigestsByPath[]): readonly NamedDigests[] =>
+    (oldDigests.length === newDigests.length ? side : uniqueByJsonKey(side, digestOf)).map((values) => [name, values])
   return [named(oldDigests), named(newDigests)]
+}
+
+/** Drops the ports, listeners or rules that all definitions have, so that moving one is no edit of its fields. */
+function withEditedItems(object: KubeObject, definitions: readonly KubeObject[]): KubeObject {
+  const { spec } = object as { spec?: { readonly [key: string]: unknown } }
+  const key = ['ports', 'listeners', 'rules'].find((one) => Array.isArray(spec?.[one]))
+  if (key === undefined) return object
+  const itemsOf = (one: KubeObject): readonly unknown[] => valuesAt(one, `spec.${key}`)
+  const digests = definitions.map((one) => new Set(itemsOf(one).map(digestOf)))
+  const isShared = (digest: string): boolean => digests.every((one) => one.has(digest))
+  // Of two rules with the same matches, the first wins.
+  const matchesOf = (item: unknown): string => digestOf(valuesAt(item, 'matches'))
+  const byMatches = groupBy(object.kind?.endsWith('Route') ? itemsOf(object) : [], matchesOf)
+  const hasRival = (item: unknown): boolean => (byMatches.get(matchesOf(item))?.length ?? 0) > 1
+  const edited = itemsOf(object).filter((item) => !isShared(digestOf(item)) || hasRival(item))
+  // A port that is only added or removed has no clients whose protocol could change, unless it is the first.
+  const isAddedOrRemoved = key === 'ports' && digests.some((one) => one.size > 0 && [...one].every(isShared))
+  const items = isAddedOrRemoved ? edited.map((item) => Object.assign({}, item, { appProtocol: undefined })) : edited
+  return Object.assign({}, object, { spec: { ...spec, [key]: items } })
 }
 
 /** Workloads of different kinds have only their Pod template in common. */
