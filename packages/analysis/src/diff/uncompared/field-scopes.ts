@@ -26,16 +26,29 @@ const isPlainNamespaceLabel = (key: string, kind = ''): boolean => kind === 'Nam
 export function buildFieldScope(objects: readonly KubeObject[], { isSimulated }: { isSimulated: boolean }): FieldScope {
   const wordsOfKinds = (...kinds: readonly string[]): ReadonlySet<string> =>
     wordsOf(objects.filter(({ kind = '' }) => kinds.includes(kind)))
-  const ofVendors = wordsOf(objects.filter(isVendorNetworking).map(comparableContentOf))
+  const vendorObjects = objects.filter(isVendorNetworking)
+  const ofVendors = wordsOf(vendorObjects.map(comparableContentOf))
+  const ofOtherSelectors = wordsOf(vendorObjects.flatMap(withoutPodSelectors))
   const ofNamespaces = isSimulated ? wordsOfKinds('NetworkPolicy') : wordsOfKinds('NetworkPolicy', 'Gateway')
   const ofPods = isSimulated ? wordsOfKinds() : wordsOfKinds('NetworkPolicy', 'Service')
   const withoutGateway = namespacesWithoutGateway(objects)
   const maySelectBy = (key: string, { kind = '', metadata }: KubeObject): boolean => {
     if (kind === 'ConfigMap' || kind === 'Secret') return false
+    if (/^(?:Service|Ingress|NetworkPolicy|\w+Route)$/.test(kind)) return ofOtherSelectors.has(key)
     if (ofVendors.has(key) || (isPlainNamespaceLabel(key, kind) && withoutGateway.has(metadata?.name))) return true
     return kind === 'Namespace' ? ofNamespaces.has(key) : isWorkloadKind(kind) && ofPods.has(key)
   }
   return { isSimulated, maySelectBy }
+}
+
+const podSelectorKeys = ['endpointSelector', 'fromEndpoints', 'toEndpoints', 'podSelector', 'workloadSelector']
+const istioPodSelectorKeys = [...podSelectorKeys, 'selector', 'subsets', 'sourceLabels']
+
+/** Returns the content of another product's object without its selectors of Pods, if it seems to have another. */
+function withoutPodSelectors(object: KubeObject): readonly KubeObject[] {
+  const keys = object.apiVersion?.includes('.istio.io/') ? istioPodSelectorKeys : podSelectorKeys
+  const text = JSON.stringify(comparableContentOf(object), (key, value) => (keys.includes(key) ? undefined : value))
+  return /select|label/i.test(text) ? [JSON.parse(text)] : []
 }
 
 /** Returns the namespaces with a route whose Gateway is elsewhere. Its listeners may select them by any label. */

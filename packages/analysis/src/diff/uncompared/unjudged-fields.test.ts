@@ -239,6 +239,25 @@ describe('a list whose items have fields that are not judged', () => {
   })
 })
 
+describe.each(['app', 'app.kubernetes.io/version', 'name'])("a Service's label %s", (key) => {
+  const selector = { matchLabels: { [key]: 'a' } }
+  const ciliumPolicy = (spec) => object('cilium.io/v2 CiliumNetworkPolicy', 'a', spec)
+  const reviewBeside = (other) => reviewOf(...['a', 'b'].map((one) => [other, labelled(balancer(), { [key]: one })]))
+
+  it.each([
+    ciliumPolicy({ endpointSelector: selector, ingress: [{ fromEndpoints: [selector] }] }),
+    object('security.istio.io/v1 AuthorizationPolicy', 'a', { selector }),
+    object('traefik.io/v1alpha1 IngressRoute', 'a', { routes: [{ services: [{ name: 'app' }] }] }),
+  ])('needs no review beside a $kind that selects no Service', (other) => {
+    expect(reviewBeside(other)).toBe('')
+  })
+
+  it('needs review beside a policy that selects Services by it', () => {
+    const egress = [{ toServices: [{ k8sServiceSelector: { selector } }] }]
+    expect(reviewBeside(ciliumPolicy({ endpointSelector: {}, egress }))).toContain('metadata.labels')
+  })
+})
+
 describe("an Ingress's certificate", () => {
   const certificate = (secretName) => object('cert-manager.io/v1 Certificate', secretName, { secretName })
   const issuer = { 'cert-manager.io/cluster-issuer': 'ca' }
