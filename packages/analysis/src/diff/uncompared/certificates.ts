@@ -1,7 +1,7 @@
 // Finds the hosts of Ingresses whose clients may no longer get a valid certificate. A listener's Secret is a premise of
 // its connections instead.
 
-import { groupBy, printRef, refOf } from '@kubewire/kube-model'
+import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { isIssuedSecret } from '../../input/issued-secrets.ts'
 import { titledListLines } from './changed-values.ts'
@@ -10,7 +10,11 @@ import { titledListLines } from './changed-values.ts'
 interface TlsHost {
   /** `NAMESPACE HOST` */
   readonly key: string
+  readonly namespace: string
+  readonly host: string
   readonly owner: string
+  /** True if the Ingress may answer for a name that none of its rules spells out. */
+  readonly hasOtherNames: boolean
   /** Empty for the controller's default certificate. */
   readonly secretName: string
   /** True if the files have the Secret, or something that writes it. */
@@ -21,13 +25,26 @@ interface TlsHost {
 export function describeUncertainCertificates(inputs: readonly [Input, Input]): readonly string[] {
   const [before, after] = inputs.map((input) => groupBy(tlsHostsOf(input), ({ key }) => key))
   const served = inputs.map(hostsAndNamesOf)
+  const secretOf = ({ namespace, secretName }: TlsHost): string => `${namespace}/${secretName}`
+  const oldSecrets = new Set([...(before?.values() ?? [])].flat().map(secretOf))
+  // A host without TLS has no certificate to lose. But where the files provide certificates, a missing one suggests a typo.
+  const hasCertificates = inputs[1].objects.some(
+    (one) => one.kind === 'Certificate' || ('type' in one && one.type === 'kubernetes.io/tls'),
+  )
+  const mayBeTypo = (one: TlsHost): boolean =>
+    hasCertificates && one.secretName !== '' && !oldSecrets.has(secretOf(one))
+  const uncovered = new Set(
+    [...inputs[1].snapshot.ingresses].flatMap(uncoveredHostsOf).flatMap((host) => [host, wildcardOf(host)]),
+  )
   const names = [...new Set([...(before?.keys() ?? []), ...(after?.keys() ?? [])])].flatMap((key) => {
     const [oldHosts, newHosts] = [before?.get(key) ?? [], after?.get(key) ?? []]
-    const isNewNeed = ({ secretName, isProvided }: TlsHost): boolean =>
-      !isProvided &&
-      (secretName !== '' || oldHosts.length > 0) &&
-      !oldHosts.some((old) => !old.isProvided && old.secretName === secretName)
-    const [affected, field] = newHosts.length > 0 ? [newHosts.filter(isNewNeed), 'secretName'] : [oldHosts, 'hosts']
+    const isNewNeed = (one: TlsHost): boolean =>
+      !one.isProvided &&
+      (oldHosts.length > 0 || mayBeTypo(one)) &&
+      !oldHosts.some((old) => !old.isProvided && old.secretName === one.secretName)
+    const mayBeRequested = ({ host, hasOtherNames }: TlsHost): boolean => hasOtherNames || uncovered.has(host)
+    const [affected, field] =
+      newHosts.length > 0 ? [newHosts.filter(isNewNeed), 'secretName'] : [oldHosts.filter(mayBeRequested), 'hosts']
     // A host that comes or goes is reported as exposed or cut. A wildcard, which no rule has, goes with its Ingress.
     const staysServed = ({ owner }: TlsHost): boolean =>
       served.every((side) => side.has(served.some((one) => one.has(key)) ? key : owner))
@@ -44,15 +61,38 @@ function tlsHostsOf({ objects, snapshot }: Input): readonly TlsHost[] {
       const isProvided =
         name !== '' &&
         (!!snapshot.secrets.get(name, namespace) || isIssuedSecret(objects, { namespace, name }, ingress))
-      const covered = hosts.length > 0 ? hosts : (ingress.spec?.rules ?? [{}]).map(({ host = '' }) => host)
-      return covered.map((host) => ({
+      return [...new Set([...hosts, ...ruleHostsOf(ingress).filter((host) => covers(hosts, host))])].map((host) => ({
         key: `${namespace} ${host}`,
+        namespace,
+        host,
+        hasOtherNames: hasOtherNames(ingress),
         owner: printRef(ref),
         secretName: name,
         isProvided,
       }))
     })
   })
+}
+
+const wildcardOf = (host: string): string => host.replace(/^[^.]*/, '*')
+
+/** A TLS entry without hosts covers every rule. */
+const covers = (hosts: readonly string[], host: string): boolean =>
+  hosts.length === 0 || hosts.includes(host) || hosts.includes(wildcardOf(host))
+
+const ruleHostsOf = ({ spec }: Ingress): readonly string[] => (spec?.rules ?? [{}]).map(({ host = '' }) => host)
+
+/** Returns the hosts of the rules that the Ingress's own TLS entries do not cover. */
+function uncoveredHostsOf(ingress: Ingress): readonly string[] {
+  return ruleHostsOf(ingress).filter((host) => !ingress.spec?.tls?.some(({ hosts = [] }) => covers(hosts, host)))
+}
+
+function hasOtherNames(ingress: Ingress): boolean {
+  return (
+    ingress.spec?.defaultBackend !== undefined ||
+    ruleHostsOf(ingress).some((host) => host === '' || host.startsWith('*')) ||
+    Object.keys(ingress.metadata?.annotations ?? {}).some((key) => /alias|www/.test(key))
+  )
 }
 
 /** Returns the name of each Ingress, and the key of each host of its rules. */

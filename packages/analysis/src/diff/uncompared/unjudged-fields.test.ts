@@ -272,6 +272,8 @@ describe("an Ingress's certificate", () => {
   ]
   const withoutTls = site('', { tls: undefined })
   const traefik = { ingressClassName: 'traefik' }
+  const withAlias = (host) => site('site', { hosts: [host], annotations: { 'server-alias': 'www.test' } })
+  const blog = (tls) => ingress('blog', ['/ Prefix web'], {}, { host: 'blog.test', tls })
 
   it.each([
     ['the name has a typo', [certificate('site'), site('site')], [certificate('site'), site('stie')], 'secretName'],
@@ -279,7 +281,13 @@ describe("an Ingress's certificate", () => {
     ['it has one after a rename', site('site'), site('stie', { name: 'shop' }), 'secretName'],
     ['the Certificate is deleted', [certificate('site'), site('site')], site('site'), 'secretName'],
     ['the name is removed', [certificate('site'), site('site')], [certificate('site'), site(undefined)], 'secretName'],
-    ['TLS is added with a Secret that nothing writes', withoutTls, site('site'), 'secretName'],
+    ['TLS is added with a typo in the name', withoutTls, [certificate('site'), site('stie')], 'secretName'],
+    ['a wildcard no longer covers an alias', ...['*.test', 'shop.test'].map(withAlias), 'hosts'],
+    [
+      'the host of another Ingress is removed',
+      ...[['shop.test', 'blog.test'], ['shop.test']].map((hosts) => [site('site', { hosts }), blog()]),
+      'hosts',
+    ],
     ['the host has a typo', site('site'), site('site', { hosts: ['shpo.test'] }), 'hosts'],
     [
       'a wildcard has a typo',
@@ -295,6 +303,14 @@ describe("an Ingress's certificate", () => {
     ['the Certificate is renamed with it', ...['a', 'b'].map((name) => [certificate(name), site(name)])],
     ['its Secret joins the files', site('site'), [secret('site', {}), site('site')]],
     ['TLS is added with an issued Secret', withoutTls, site('site', { annotations: issuer })],
+    ['TLS is added, and the files provide no certificates', withoutTls, site('site')],
+    [
+      'TLS is added with a Secret that is in use',
+      ...[undefined, [{ secretName: 'site' }]].map((tls) => [certificate('other'), site('site'), blog(tls)]),
+    ],
+    ['a wildcard replaces the host', site('site'), site('site', { hosts: ['*.test'] })],
+    ['the host replaces a wildcard', site('site', { hosts: ['*.test'] }), site('site')],
+    ['a typo in the host is corrected', site('site', { hosts: ['shpo.test'] }), site('site')],
     ['TLS is added with the default certificate', withoutTls, site(undefined)],
     ['the Ingress is renamed', site('site', { hosts: ['*.test'] }), site('site', { hosts: ['*.test'], name: 'shop' })],
   ])('needs none if %s', (_, before, after) => {
