@@ -252,3 +252,38 @@ it.each([
   })
   expect(mayMatter(side(body), side(body.replace('1', '2')))).toBe(matters)
 })
+
+const usesInImage = '    image: {{ $a }}\n'
+const usesInPort = '    ports:\n    - hostPort: {{ $a }}\n'
+
+it.each([
+  ['a variable for the image', `{{- $a := 111 }}\n${podWith(usesInImage)}`, false],
+  ['a line after an assignment', podWith('{{- $a := 0 }}\n    image: {{ $a }}:111\n'), false],
+  ['a message of fail', `{{- fail "111" }}\n${podWith('')}`, false],
+  ['a condition with a comment', podWith('    {{- if 111 }}{{/* a */}}\n    tty: true\n    {{- end }}\n'), false],
+  ['a helper for the image', `{{- $a := include "h" . }}\n${podWith(usesInImage)}`, false],
+  ['a helper that decides on the image', podWith(`    {{- if include "h" . }}\n${usesInImage}    {{- end }}\n`), false],
+  ['an image after included containers', podWith('  {{- toYaml .a | nindent 2 }}\n  - image: {{ 111 }}\n'), false],
+  ['a port after included containers', podWith('  {{- toYaml .a | nindent 2 }}\n  - ports: {{ 111 }}\n'), true],
+  ['a value below a computed key', podWith('    {{ .a }}:\n      name: 111\n'), true],
+  ['a variable for a port', `{{- $a := 111 }}\n${podWith(usesInPort)}`, true],
+  ['a variable behind another', `{{- $b := 111 }}\n{{- $a := $b }}\n${podWith(usesInPort)}`, true],
+  ['a variable of an earlier document', `{{- $a := 111 }}\n---\n${podWith(usesInPort)}`, true],
+  [
+    'the condition of an assignment',
+    `{{- $a := 1 }}\n{{- if 111 }}\n{{- $a = 0 }}\n{{- end }}\n${podWith(usesInPort)}`,
+    true,
+  ],
+  ['a variable for the context', `{{- $b := 111 }}\n{{- with $b }}\n${podWith(usesInPort)}{{- end }}`, true],
+  ['an assignment that edits values', `{{- $b := set .Values "port" 111 }}\n${podWith('')}`, true],
+  ['a helper for a port', `{{- $a := include "h" . }}\n${podWith(usesInPort)}`, true],
+  ['a helper that decides on a port', podWith(`    {{- if include "h" . }}\n${usesInPort}    {{- end }}\n`), true],
+])('in a template that is turned off, an edit of %s may matter', (_, text, matters) => {
+  const side = (value) => ({
+    text: text.replace('111', value),
+    includes: text.includes('"h"')
+      ? [{ id: '_h.tpl', name: 'h', text: `{{- define "h" }}\n${value}\n{{- end }}` }]
+      : [],
+  })
+  expect(mayMatter(side('111'), side('222'))).toBe(matters)
+})

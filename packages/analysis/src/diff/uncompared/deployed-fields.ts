@@ -9,7 +9,7 @@ import type { DigestsByPath } from './changed-values.ts'
 import { unreadScope } from './field-scopes.ts'
 import { releaseLabels } from './field-tables.ts'
 import { fieldsToReview } from './fields-to-review.ts'
-import { templateLinesToReview } from './template-lines.ts'
+import { assignmentsToReview, templateLinesToReview } from './template-lines.ts'
 
 const kustomizationFields = [
   ...['resources', 'bases', 'components', 'helmCharts', 'patches.path', 'patchesJson6902.path'],
@@ -31,11 +31,12 @@ export function deployedFieldsOf(id: string, text = ''): DigestsByPath {
       ? templateLinesToReview(part)
       : [...values, ...valuesAt(values, 'items')].flatMap(fieldsOfObject)
   }
+  const documents = text.split(/^---(?= |\r?$)/m)
   const fields = isKustomizationFile(id)
     ? valuesIn(text)
         .flatMap(fieldsOfKustomization)
         .map((value): Field => ['', value])
-    : text.split(/^---(?= |\r?$)/m).flatMap(fieldsOfDocument)
+    : [...documents.flatMap(fieldsOfDocument), ...assignmentsToReview(documents)]
   const byPath = [...groupBy(fields, ([path]) => path)]
   return Object.fromEntries(byPath.map(([path, all]) => [path, digestOf(all.map(digestOf).sort())]))
 }

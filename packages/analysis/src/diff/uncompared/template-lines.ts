@@ -1,38 +1,95 @@
 // Applies `fieldsToReview` to a document that cannot be parsed, such as a Helm template that the values turn off. Each
 // line is taken to set the field at its indentation.
 
-import { fieldPath } from '../../input/digest.ts'
+import { digestOf, fieldPath } from '../../input/digest.ts'
 import { unreadScope } from './field-scopes.ts'
 import { releaseLabels } from './field-tables.ts'
 import { fieldsToReview } from './fields-to-review.ts'
 
 const anyKey = 'template/line'
 const indentCall = /\bn?indent (\d+)/
+const inlineComment = /\{\{-? *\/\*(?:(?!\*\/).)*\*\/ *-?\}\}/g
+const printsNothing = /^\s*(?:#[^{]*|\{\{-? *fail [^{]*\}\} *)?$/
+const assignment = /^ *\{\{-? *(\$\w+) *(:?=)(?:(?!\{\{).)*\}\}[^{]*$/
+const printingAction = /^\{\{(?!.*\}\}:)/
+const editsArgument = /\b(?:set|unset|merge\w*|mustMerge\w*) /
 
-/** Returns the lines whose edits need review, each with its path and the conditions that it stands under. */
-export function templateLinesToReview(text: string): readonly (readonly [path: string, line: unknown])[] {
+/** A line with the conditions that it stands under, and the path or variable that it sets. */
+type Line = readonly [target: string, line: unknown]
+
+/** Returns the lines of one document whose edits need review. */
+export const templateLinesToReview = (text: string): readonly Line[] => readTemplate(text).lines
+
+/** Returns the assignments that those lines depend on. A variable also holds in the later documents of its file. */
+export function assignmentsToReview(documents: readonly string[]): readonly Line[] {
+  if (!documents.some((text) => text.includes(':='))) return []
+  const templates = documents.map(readTemplate)
+  const assignments = templates.flatMap((one) => one.assignments)
+  const variablesIn = (value: unknown): readonly string[] => JSON.stringify(value).match(/\$\w+/g) ?? []
+  const withSideEffects = assignments.filter(([name, line]) => name === '$_' || editsArgument.test(String(line)))
+  const used = new Set(variablesIn([withSideEffects, templates.map(({ lines, contexts }) => [lines, contexts])]))
+  for (const name of used)
+    for (const next of variablesIn(assignments.filter(([target]) => target === name))) used.add(next)
+  return assignments.filter(([name]) => used.has(name))
+}
+
+interface TemplateParts {
+  readonly lines: Line[]
+  readonly assignments: Line[]
+  /** The `with` and `range` actions around the whole object. */
+  readonly contexts: string[]
+}
+
+interface Parent {
+  readonly key: string
+  readonly indent: number
+  readonly hasAnchor: boolean
+}
+
+function readTemplate(text: string): TemplateParts {
   const apiVersion = /^apiVersion: *["']?([\w./-]+)/m.exec(text)?.[1] ?? ''
   // Some charts take the kind of a workload from their values.
   const kind = /^kind: *["']?(\w+)/m.exec(text)?.[1] ?? (/^kind:.*^ +containers:/ms.test(text) ? 'Deployment' : '')
-  const conditions: string[] = []
-  let parents: readonly { readonly key: string; readonly indent: number; readonly hasAnchor: boolean }[] = []
-  return text.split(/\r?\n/).flatMap((line) => {
-    if (/^\s*(?:#[^{]*)?$/.test(line) || trackCondition(conditions, line.trim(), parents.length > 0)) return []
+  const parts: TemplateParts = { lines: [], assignments: [], contexts: [] }
+  const conditions: Condition[] = []
+  let parents: readonly Parent[] = []
+  for (const line of text.replaceAll(inlineComment, '').split(/\r?\n/)) {
+    if (parents.length === 0 && /^ *\{\{-? *(?:with|range)\b/.test(line)) parts.contexts.push(line)
+    if (printsNothing.test(line) || trackCondition(conditions, line.trim(), parents.length > 0)) continue
+    const [, variable, operator] = assignment.exec(line) ?? []
+    // A condition around the whole object only turns it on or off. One around `=` also chooses the value.
+    const open = conditions.flatMap((one) => (one.isInsideObject || operator === '=' ? one.text : []))
+    if (variable !== undefined) {
+      parts.assignments.push([variable, [line.trim(), open]])
+      continue
+    }
     const { key, indent, value } = splitLine(line)
-    parents = [...parents.filter((parent) => parent.indent < indent), { key, indent, hasAnchor: value.startsWith('&') }]
-    const keys = parents.map((parent) => parent.key)
-    // Any line of a ConfigMap or Secret is taken to be data, unless it is a label that is written out.
-    const isData = /^(?:ConfigMap|Secret)$/.test(kind) && (keys[1] !== 'labels' || key === anyKey)
-    if (value === '' || keys[0] === 'kind' || isData) return []
-    const field = keys.reduceRight<unknown>((inner, name) => ({ [name]: inner }), scalarOf(value))
-    const fields = fieldsToReview(Object.assign({}, field, { apiVersion, kind }), unreadScope)
-    const path = keys.filter((name) => name !== anyKey).reduce(fieldPath, '')
-    // Labels with an anchor may be those of the Pods too.
-    const isShared = !releaseLabels.includes(key) && parents.some((one) => /labels$/i.test(one.key) && one.hasAnchor)
-    return isShared || Object.hasOwn(fields, keys[0] ?? '')
-      ? [[path, [value, conditions.filter(Boolean)]] as const]
-      : []
-  })
+    const steps = [...parents.filter((parent) => parent.indent < indent), { key, indent, hasAnchor: value[0] === '&' }]
+    parents = key === anyKey && printingAction.test(value) ? parentsAfterAction(parents, indent) : steps
+    const path = steps.flatMap((one) => (one.key === anyKey ? [] : one.key)).reduce(fieldPath, '')
+    if (needsReview({ apiVersion, kind }, steps, value)) parts.lines.push([path, [value, open]])
+  }
+  return parts
+}
+
+/** What an action prints is complete, so no line is below it. A list's items may have the indentation of its key. */
+function parentsAfterAction(parents: readonly Parent[], indent: number): readonly Parent[] {
+  const isList = (key: string): boolean => /^(?:containers|initContainers|volumes|volumeMounts|env|args)$/.test(key)
+  return indent === 0
+    ? parents
+    : parents.filter((one) => one.indent < indent || (one.indent === indent && isList(one.key)))
+}
+
+function needsReview(type: { apiVersion: string; kind: string }, steps: readonly Parent[], value: string): boolean {
+  const keys = steps.map(({ key }) => key)
+  const key = keys.at(-1) ?? ''
+  // Any line of a ConfigMap or Secret is taken to be data, unless it is a label that is written out.
+  const isData = /^(?:ConfigMap|Secret)$/.test(type.kind) && (keys[1] !== 'labels' || key === anyKey)
+  if (value === '' || keys[0] === 'kind' || isData) return false
+  const field = keys.reduceRight<unknown>((inner, name) => ({ [name]: inner }), scalarOf(value))
+  // Labels with an anchor may be those of the Pods too.
+  const isShared = !releaseLabels.includes(key) && steps.some((one) => /labels$/i.test(one.key) && one.hasAnchor)
+  return isShared || Object.hasOwn(fieldsToReview(Object.assign({}, field, type), unreadScope), keys[0] ?? '')
 }
 
 /** Reads a value far enough to recognise a default. */
@@ -44,12 +101,16 @@ export interface Helper {
   readonly text: string
 }
 
-/** Puts each helper below the lines that print it, at their indentation. The other helpers go to the end. */
+/**
+ * Puts each helper below the lines that print it, at their indentation. A condition or assignment gets a digest of its
+ * helpers instead. A helper that no line prints becomes a document of its own.
+ */
 export function withHelpersInPlace(text: string, helpers: readonly Helper[]): string {
   const unplaced = new Set(helpers)
   const expand = (line: string, seen: Set<Helper>): readonly string[] => {
-    if (/^ *\{\{-? *(?:if|else|with|range|define|\$\w+ *:?=)/.test(line)) return [line]
     const included = helpers.filter((one) => !seen.has(one) && line.includes(`"${one.name}"`) && seen.add(one))
+    if (/^ *\{\{-? *(?:if|else|with|range|define|\$\w+ *:?=)/.test(line))
+      return [included.length === 0 ? line : `${line.trimEnd()} ${digestOfHelpers(included, helpers)}`]
     const { key, indent } = splitLine(line)
     const offset = Number(indentCall.exec(line)?.[1] ?? (key === anyKey ? indent : indent + 2))
     const shift = (one: string): string =>
@@ -58,18 +119,28 @@ export function withHelpersInPlace(text: string, helpers: readonly Helper[]): st
     return [line, ...included.flatMap((one) => one.text.split('\n').flatMap((inner) => expand(shift(inner), seen)))]
   }
   const lines = text.split('\n').flatMap((line) => expand(line, new Set()))
-  return [...lines, ...[...unplaced].map((one) => one.text)].join('\n')
+  return [...lines, ...[...unplaced].map((one) => `---\n${one.text}`)].join('\n')
 }
 
-/**
- * Updates the open `if`, `with` and `range` actions, and reports whether the line is such an action. One that encloses
- * the whole object only turns it on or off, and is kept as an empty string.
- */
-function trackCondition(conditions: string[], line: string, isInsideObject: boolean): boolean {
+/** Covers the helpers that they include too, but no comments. */
+function digestOfHelpers(included: readonly Helper[], helpers: readonly Helper[]): string {
+  const reached = new Set(included)
+  for (const { text } of reached) for (const one of helpers) if (text.includes(`"${one.name}"`)) reached.add(one)
+  const code = [...reached].map(({ text }) => text.replaceAll(new RegExp(inlineComment, 'gs'), ''))
+  return digestOf(code.flatMap((text) => text.split(/\r?\n/)).filter((line) => !printsNothing.test(line)))
+}
+
+interface Condition {
+  readonly text: string
+  readonly isInsideObject: boolean
+}
+
+/** Updates the open `if`, `with` and `range` actions, and reports whether the line is such an action. */
+function trackCondition(conditions: Condition[], line: string, isInsideObject: boolean): boolean {
   const action = /^\{\{-? *(if|with|range|define|else|end)\b(?:(?!\{\{).)*$/.exec(line)?.[1]
   if (action === undefined) return false
-  const closed = action === 'else' || action === 'end' ? conditions.pop() : ''
-  if (action !== 'end') conditions.push(isInsideObject ? `${closed}${line}` : '')
+  const closed = action === 'else' || action === 'end' ? conditions.pop()?.text : ''
+  if (action !== 'end') conditions.push({ text: `${closed}${line}`, isInsideObject })
   return true
 }
 
