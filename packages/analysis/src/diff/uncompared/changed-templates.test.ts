@@ -109,6 +109,14 @@ it.each([
   expect(result[matters ? 'mayAffectAccess' : 'harmless']).toEqual([id])
 })
 
+it.each([
+  ['mac: a', false],
+  ['pool: a', true],
+])('in an unread Secret of SOPS, an edit of %s may matter: %s', (line, matters) => {
+  const text = 'apiVersion: v1\nkind: Secret\nmetadata:\n  labels:\n    x.test/pool: a\nsops:\n  mac: a\n'
+  expect(mayMatter({ text }, { text: text.replace(line, `${line}b`) })).toBe(matters)
+})
+
 it('passes an unread file whose kind is not a string', () => {
   const added = [{ id: 'a.yaml', text: 'kind: {toString: 1}\n', hasOutput: false }]
   expect(classifyChangedTemplates([], added).harmless).toEqual(['a.yaml'])

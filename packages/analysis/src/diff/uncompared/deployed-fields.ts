@@ -62,7 +62,8 @@ function fieldsOfKustomization(kustomization: unknown): readonly unknown[] {
 function fieldsOfObject(value: unknown): readonly Field[] {
   const [apiVersion = '', kind] = ['apiVersion', 'kind'].map((key) => valuesAt(value, key)[0])
   if (typeof apiVersion !== 'string' || typeof kind !== 'string') return []
-  const object: KubeObject = Object.assign({}, value, { apiVersion, kind })
+  // SOPS rewrites its own section with every edit, and removes it when it decrypts the file.
+  const object: KubeObject = Object.assign({}, value, { apiVersion, kind, sops: undefined })
   const fields = fieldsToReview(object, unreadScope)
   const place = valuesAt(value, kind === 'Namespace' ? 'metadata.name' : 'metadata.namespace')
   const leaves = Object.entries(leafDigests(fields)).map(
