@@ -45,7 +45,9 @@ export function createAffectedUrlFilter(inputs: Inputs): (publication: Publicati
   return ({ owner, service }) => {
     if (isEdited(owner) || isEdited(service)) return true
     const { metadata, ...content } = objectsByName(inputs[1]).get(printRef(owner)) ?? {}
-    const words = new Set(JSON.stringify([metadata?.annotations, owner.kind === 'Ingress' || content]).split(/[^\w-]+/))
+    // An Ingress names such objects only in annotations.
+    const fields = owner.kind === 'Ingress' ? [metadata?.annotations] : [metadata?.annotations, content]
+    const words = new Set(JSON.stringify(fields).split(/[^\w-]+/))
     return names.some((name) => name.split('.').every((word) => words.has(word)))
   }
 }
