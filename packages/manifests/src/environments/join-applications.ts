@@ -1,7 +1,7 @@
 // Decides which applications `kubewire init` proposes as one environment, because a policy of one may admit the Pods
 // of another: the overlays of one stage, and the directories of one ApplicationSet.
 
-import { printObjectRef, valuesAt } from '@kubewire/analysis/internal'
+import { isCanary, printObjectRef, valuesAt } from '@kubewire/analysis/internal'
 import { deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import type { GeneratedDirectory } from '../gitops/application-sets.ts'
 import type { EnvironmentSource } from './config-schema.ts'
@@ -74,7 +74,7 @@ function findCopies<Sibling extends { readonly application: Application }>(
 function servesOwnHost(object: KubeObject): boolean {
   const has = (path: string): boolean => valuesAt(object, path).length > 0
   if (object.kind !== 'Ingress') return has('spec.hostnames') && has('spec.rules.backendRefs')
-  return has('spec.rules.host') && object.metadata?.annotations?.['nginx.ingress.kubernetes.io/canary'] !== 'true'
+  return has('spec.rules.host') && !isCanary(object)
 }
 
 /** Returns the sources that one ApplicationSet deploys to one cluster, by stage. */

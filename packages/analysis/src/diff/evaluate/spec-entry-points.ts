@@ -6,12 +6,8 @@ import { coveringHostnames, type ResolvedGateway } from '@kubewire/kube-model/ga
 import { classOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import {
-  type IngressPathRule,
-  listIngressPathRules,
-  nginxAnnotationPrefix,
-  rankHostMatch,
-} from '../../engine/ingress/ingress-rules.ts'
+import { isCanary } from '@kubewire/nginx-gen/internal'
+import { type IngressPathRule, listIngressPathRules, rankHostMatch } from '../../engine/ingress/ingress-rules.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { ingressExposure } from './exposure.ts'
@@ -31,7 +27,7 @@ export function createSpecIngressEvaluator(
 ): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
   const isAssumedServed = (ingress: Ingress): boolean => assumedServedObjects.has(printRef(refOf(ingress, 'Ingress')))
   const ingresses = [...unsimulatedIngresses(side), ...[...side.snapshot.ingresses].filter(isAssumedServed)].filter(
-    ({ metadata }) => metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
+    (ingress) => !isCanary(ingress),
   )
   const byHost = groupBy(listIngressPathRules(ingresses), ({ host }) => host)
   const entryPointName = ({ ingress }: IngressPathRule): string => {
