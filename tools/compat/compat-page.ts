@@ -92,7 +92,7 @@ function printSums(sums: Omit<SuiteSums, 'suite'> | undefined): string {
 /** The failures that are intended, by the way of running and the case file. */
 const knownReasons: Readonly<Record<string, string>> = {
   'daemon proxy/conntrack-cleanup':
-    ', because it [keeps a UDP flow to another host](#improvements) on the number of a NodePort',
+    ', because it [keeps a UDP flow to another host](#improvements) whose destination port equals a NodePort',
 }
 
 function printDetails(title: string, result: CompatResult | undefined): readonly string[] {
