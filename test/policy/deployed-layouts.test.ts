@@ -109,6 +109,8 @@ describe('kubewire test', () => {
     ['a failing scenario', '../shared/fails.yaml', 'link.yaml', 1],
     ['a directory with one', '../shared', 'link', 1],
     ['nothing', '../absent.yaml', 'link.yaml', 3],
+    ['a values file', '../shared/values.yaml', 'link.yaml', 0],
+    ['nothing, as the lock of Emacs', 'ann@laptop.123', '.#passes.yaml', 0],
     ['a manifest', 'web.yaml', 'link.yaml', 0],
     ['its own directory', '.', 'link', 0],
   ])('follows a symbolic link to %s', async (_, target, name, code) => {

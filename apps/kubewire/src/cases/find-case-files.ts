@@ -1,7 +1,8 @@
 // Expands the path arguments of `kubewire test` into a list of scenario files.
 
+import { existsSync } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { compareText } from '@kubewire/kube-model'
 import { isDirectory, isInside, readFileText } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
@@ -25,19 +26,26 @@ export async function findCaseFiles(paths: readonly string[]): Promise<readonly 
   return found
 }
 
-/** Follows symbolic links. A broken link to a YAML file is returned, so that reading it fails. */
+/**
+ * A link may lead to any YAML, such as a values file. A broken one counts, so that reading it fails, unless it is the
+ * lock file of an editor.
+ */
+function mayBeLinkedScenario(path: string): boolean {
+  return existsSync(path) ? hasAssertionKey(readFileText(path)) : !basename(path).startsWith('.#')
+}
+
+/** Follows symbolic links. */
 async function filesBelow(dir: string, ancestors: readonly string[] = []): Promise<readonly string[]> {
   const real = await realpath(dir)
   if (ancestors.some((ancestor) => isInside(ancestor, real))) return []
   const found: string[] = []
   for (const entry of await readdir(dir, { withFileTypes: true })) {
     const path = join(dir, entry.name)
-    if (!isDirectory(path)) found.push(...(/\.ya?ml$/.test(entry.name) ? [path] : []))
-    else if (entry.name !== 'node_modules') {
-      const below = await filesBelow(path, [...ancestors, real])
-      // A linked directory may be that of the manifests, with their values files.
-      found.push(...(entry.isSymbolicLink() ? below.filter((file) => hasAssertionKey(readFileText(file))) : below))
-    }
+    if (entry.name === 'node_modules') continue
+    const files = isDirectory(path)
+      ? await filesBelow(path, [...ancestors, real])
+      : [path].filter((file) => /\.ya?ml$/.test(file))
+    found.push(...(entry.isSymbolicLink() ? files.filter(mayBeLinkedScenario) : files))
   }
   return found.sort(compareText)
 }
