@@ -397,6 +397,14 @@ describe('the values of a release', () => {
   ])('%s', async (_, objects, expected) => {
     expect(await isolation([objects, site(lan)])).toMatch(expected)
   })
+
+  it.each([
+    ['no annotations, which the chart does not create', {}, holds],
+    ['public annotations', { a: 'b' }, fails],
+  ])('have an internal Service with %s', async (_, annotations, expected) => {
+    const service = { annotations: azure, internal: { enabled: true, annotations } }
+    expect(await isolation([flux({ values: { controller: { service } } }), site()])).toMatch(expected)
+  })
 })
 
 describe("another product's login", () => {

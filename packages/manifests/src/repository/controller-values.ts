@@ -126,6 +126,7 @@ function servicesOf(values: UnvalidatedFields, name: string, namespace: string):
   })
   return [
     ...(isOn(fieldsOf(values['external'])) ? [build(values, '')] : []),
-    ...(internal['enabled'] === true ? [build(internal, '-internal')] : []),
+    // The charts create it only with annotations.
+    ...(internal['enabled'] === true && !isEmpty(internal['annotations']) ? [build(internal, '-internal')] : []),
   ]
 }
