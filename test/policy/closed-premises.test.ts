@@ -398,6 +398,15 @@ describe('the values of a release', () => {
     expect(await isolation([objects, site(lan)])).toMatch(expected)
   })
 
+  it('leave a private load balancer undecided beside a release whose values cannot be read', async () => {
+    const own = (name) =>
+      release('Flux', 'lan', { controller: { ingressClassResource: { name }, service: { annotations: azure } } })
+    const objects = [own('nginx'), flux({ valuesFrom }), site()]
+    expect(await isolation(objects)).toMatch(/edge\/edge.*cannot be read.*private: \['nginx'\]/s)
+    expect(await isolation(objects, { private: ['nginx'] })).toBe('holds')
+    expect(await isolation([own('internal'), flux({ valuesFrom }), site({}, 'internal')])).toBe('holds')
+  })
+
   it.each([
     ['no annotations, which the chart does not create', {}, holds],
     ['public annotations', { a: 'b' }, fails],

@@ -28,7 +28,7 @@ export interface Installation {
 /** Returns the releases of the two ingress charts that are not rendered, but whose values could be read. */
 const unrenderedInstallations = memoizeByIdentity((input: Input): readonly Installation[] =>
   (input.skipped ?? []).flatMap(({ name, controller: release }) => {
-    if (release === undefined) return []
+    if (release === undefined || release === 'unreadable') return []
     const { flags, services, config } = release
     return { name, options: optionsOfControllerFlags(flags), services, config, release }
   }),

@@ -139,7 +139,8 @@ export interface Skipped {
   readonly hosts?: readonly string[]
   /** The namespaces of objects that were rendered without this item, and so may differ from what is deployed. */
   readonly alters?: readonly string[]
-  readonly controller?: UnrenderedController
+  /** Set for a release of the ingress-nginx or ingress-ts chart. */
+  readonly controller?: UnrenderedController | 'unreadable'
 }
 
 /** What the values of an unrendered release of an ingress chart say about its controller. */

@@ -26,7 +26,7 @@ const ownFlags = [
 ]
 
 /**
- * Returns undefined for another chart, and if the values cannot be read or a patch may override them.
+ * Returns undefined for another chart, and `unreadable` if the values cannot be read or a patch may override them.
  *
  * @param valueTexts - its values files and inline values, in order
  */
@@ -35,8 +35,8 @@ export function readControllerValues(release: Release, valueTexts: readonly stri
   // Without its repository, a HelmRelease still names the chart, or else the OCIRepository.
   const source = remoteChart?.chart ?? sourceDescription.replace(/^ of \w+ /, '').split(' ')[0]
   const chart = (['ingress-nginx', 'ingress-ts'] as const).find((name) => source?.split('/').at(-1) === name)
-  if (chart === undefined || helm === undefined || path !== undefined || whyNotRenderable !== undefined)
-    return undefined
+  if (chart === undefined) return undefined
+  if (helm === undefined || path !== undefined || whyNotRenderable !== undefined) return 'unreadable'
   const values = mergeHelmValues([
     ...valueTexts,
     ...helm.set.map((pair) => layerOf(pair, (text) => (/^(?:true|false|null)$/.test(text) ? JSON.parse(text) : text))),
@@ -45,7 +45,8 @@ export function readControllerValues(release: Release, valueTexts: readonly stri
   const isUnreadable = Object.entries(values).some(
     ([key, value]) => key === 'sops' || (key.startsWith('(values file') && !isEmpty(value)),
   )
-  if (isUnreadable || stringsOf(postRenderers).some((text) => /\b(?:Service|ConfigMap)\b/.test(text))) return undefined
+  if (isUnreadable || stringsOf(postRenderers).some((text) => /\b(?:Service|ConfigMap)\b/.test(text)))
+    return 'unreadable'
   const controller = fieldsOf(values['controller'])
   const resource = fieldsOf(controller['ingressClassResource'])
   const gateway = fieldsOf(values['gatewayAPI'])

@@ -19,12 +19,12 @@ import { nginxAnnotationPrefix } from '../ingress/ingress-rules.ts'
 import { continueAfter, type StepPlan } from '../plan.ts'
 import { controllerSettingRef } from '../web/web-request.ts'
 import type { Denial, EntryRequest } from './denial.ts'
-import { findOtherController, findOtherWay } from './other-ways.ts'
+import { findOtherController, findOtherWay, findUnreadableRelease } from './other-ways.ts'
 
 /** Returns a doubt if the premise does not hold. */
 type Premise = (denial: Denial) => Doubt | undefined
 
-const ofLoadBalancer: readonly Premise[] = [findOtherController, findOtherWay, findOtherProduct]
+const ofLoadBalancer: readonly Premise[] = [findOtherController, findUnreadableRelease, findOtherWay, findOtherProduct]
 const ofRouting: readonly Premise[] = [
   findPlaceholder,
   findFaultyLogin,

@@ -6,7 +6,7 @@ import { coveringHostnames, routeServices } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { type AddressRules, addressRulesOf } from '@kubewire/nginx-gen/internal'
 import type { Doubt } from '../../cluster/doubt.ts'
-import { invalidField } from '../../cluster/doubt-reason.ts'
+import { invalidField, missingSetting } from '../../cluster/doubt-reason.ts'
 import { addressRulesOfInstallation, type Installation, otherInstallations } from '../../cluster/installations.ts'
 import { privateNetworks } from '../../cluster/networks.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
@@ -19,7 +19,14 @@ import { listIngressPathRules, nginxAnnotationPrefix, rankHostMatch } from '../i
 import { findControllerServices, findSelectingServices } from '../web/controller-pods.ts'
 import { hasPublicNode } from '../web/side-entries.ts'
 import { arrivingThrough } from '../web/web-request.ts'
-import { gatewayScope, ingressScope, isCertainlyPrivate, isPublicAddress, serviceScope } from './balancer-scope.ts'
+import {
+  gatewayScope,
+  ingressScope,
+  isCertainlyPrivate,
+  isPrivateName,
+  isPublicAddress,
+  serviceScope,
+} from './balancer-scope.ts'
 import type { Denial } from './denial.ts'
 
 const hasPrivateAddress = (ranges: readonly string[]): boolean =>
@@ -54,6 +61,20 @@ export function findOtherController(denial: Denial): Doubt | undefined {
     what: `${other.name} also serves the host`,
     reason: invalidField('--controller-class'),
     fix: 'give each controller its own --controller-class and --ingress-class',
+  }
+}
+
+/** A release with unknown values may serve any class, but is taken not to publish one with a private name. */
+export function findUnreadableRelease({ context: { input, options }, entryPoint, hop }: Denial): Doubt | undefined {
+  const { names } = entryPoint
+  if (!hop.isPrivate || entryPoint.releases().length === 0) return undefined
+  if (names.some((name) => isPrivateName(name) || options.private?.includes(name))) return undefined
+  const other = input.skipped?.find(({ controller }) => controller === 'unreadable')
+  if (other === undefined) return undefined
+  return {
+    what: `${other.name} may also serve the host, and its values cannot be read`,
+    reason: missingSetting({ name: 'private', entry: names[0] ?? '' }),
+    fix: 'add its values to the files',
   }
 }
 
