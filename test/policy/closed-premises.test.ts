@@ -398,6 +398,36 @@ describe('the values of a release', () => {
     expect(await isolation([objects, site(lan)])).toMatch(expected)
   })
 
+  const limited = (config, service = local) => {
+    const controller = {
+      ingressClassResource: { name: 'internal' },
+      config: { 'whitelist-source-range': '10.0.0.0/8', ...config },
+      service,
+    }
+    return flux({ values: { controller } })
+  }
+  it.each([
+    ['nothing else', [limited({}), site({}, 'internal')], holds],
+    ['the client in it', [limited({ 'whitelist-source-range': `${stranger}/32` }), site({}, 'internal')], fails],
+    ['a variable in it', [limited({ 'whitelist-source-range': variable('LAN') }), site({}, 'internal')], /private: /],
+    ['the policy Cluster', [limited({}, {}), site({}, 'internal')], /private: /],
+    ['a trusted header', [limited({ 'enable-real-ip': 'true' }), site({}, 'internal')], /private: /],
+    ["an Ingress's own list", [limited({}), site({ 'allowlist-source-range': '0.0.0.0/0' }, 'internal')], /private: /],
+  ])('confirm a private name by a global allow list, with %s', async (_, objects, expected) => {
+    expect(await isolation(objects)).toMatch(expected)
+  })
+
+  it('point to the setting private if they confirm no private name', async () => {
+    const objects = [
+      flux({ values: { controller: { ingressClassResource: { name: 'internal' } } } }),
+      site({}, 'internal'),
+    ]
+    await expect(async () => assertThat(load(objects)).toIsolate(stranger, 'svc/shop/web')).rejects.toThrow(
+      /under private/,
+    )
+    expect(await isolation(objects, { private: ['internal'] })).toBe('holds')
+  })
+
   it('leave a private load balancer undecided beside a release whose values cannot be read', async () => {
     const own = (name) =>
       release('Flux', 'lan', { controller: { ingressClassResource: { name }, service: { annotations: azure } } })

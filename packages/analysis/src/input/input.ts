@@ -157,6 +157,8 @@ export interface UnrenderedController {
   readonly flags: { readonly [name: string]: string }
   /** The keys of its ConfigMap that say how nginx learns the client's address. */
   readonly config: { readonly [key: string]: string }
+  /** The ranges of `whitelist-source-range` in its ConfigMap. */
+  readonly allowList: readonly string[]
   readonly services: readonly Service[]
 }
 

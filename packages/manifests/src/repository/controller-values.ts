@@ -64,6 +64,7 @@ export function readControllerValues(release: Release, valueTexts: readonly stri
     usesHostPorts: controller['hostNetwork'] === true || fieldsOf(controller['hostPort'])['enabled'] === true,
     flags: flagsOf(controller, namespace),
     config: textsOf(controller['config'], addressKeys),
+    allowList: (textOf(fieldsOf(controller['config'])['whitelist-source-range']) ?? '').split(/[\s,]+/).filter(Boolean),
     services: servicesOf(fieldsOf(controller['service']), name, namespace),
   }
 }

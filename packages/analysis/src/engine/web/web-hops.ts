@@ -2,14 +2,14 @@
 //
 // An *entry point* is an Ingress class or Gateway that could take the request.
 
-import type { Service } from '@kubewire/kube-model'
-import { unsimulated } from '../../cluster/doubt-reason.ts'
-import type { Installation } from '../../cluster/installations.ts'
+import type { ObjectRef, Service } from '@kubewire/kube-model'
+import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
+import { addressRulesOfInstallation, type Installation } from '../../cluster/installations.ts'
 import { webPortDoubt } from '../../cluster/port-doubts.ts'
 import { replacesClientAddress } from '../../input/access.ts'
 import { isExposedService } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
-import { checkScope, isPrivateName, mostOpenScope, serviceScope } from '../access/balancer-scope.ts'
+import { checkScope, isPrivateName, mostOpenScope, type PrivateScope, serviceScope } from '../access/balancer-scope.ts'
 import { confirmDenial } from '../access/confirm-denial.ts'
 import { parseRanges, rangesContain } from '../clients/client.ts'
 import { peerOf } from '../clients/peers.ts'
@@ -79,13 +79,37 @@ function plansThroughRelease(
       request.clientIp !== undefined &&
       !rangesContain(ranges, request.clientIp.text)
     // As its address does, a release's ranges only confirm a private name.
-    const isLimited = isOutside && service.spec?.type === 'LoadBalancer' && entryPoint.names.some(isPrivateName)
+    const hasPrivateName = entryPoint.names.some(isPrivateName)
+    const isLimited = isOutside && service.spec?.type === 'LoadBalancer' && hasPrivateName
     const limit = { object, what: `the load balancer of ${installation.name} admits only ${ranges.join(', ')}` }
-    const closing = isLimited ? limit : scope
+    const listed = hasPrivateName ? allowListScope(step, installation, object, snatCause) : undefined
+    const closing = isLimited ? limit : (scope ?? listed)
     const scopeHops = checkScope(context, from, closing && { ...closing, field, needsAddress: !isDeclared })
     const arriving = isOutside ? request : { ...sent, snatCause: snatCause && { ...snatCause, object, field, fix } }
     return continueUnlessFailed(scopeHops, () => planToController(context, { ...step, request: arriving }))
   })
+}
+
+/** A release's global allow list is not simulated. It closes the class only if nothing can override it or get around it. */
+function allowListScope(
+  { entryPoint: { gateway, ingresses, names }, request: { clientIp } }: StepInputs['entryPoint'],
+  installation: Installation,
+  object: ObjectRef,
+  snatCause: WebRequest['snatCause'],
+): Pick<PrivateScope, 'object' | 'what' | 'doubt'> | undefined {
+  const ranges = installation.release?.allowList ?? []
+  if (ranges.length === 0 || clientIp === undefined || rangesContain(ranges, clientIp.text)) return undefined
+  const { header, usesProxyProtocol } = addressRulesOfInstallation(installation)
+  const keys = ingresses.flatMap(({ metadata }) => Object.keys(metadata?.annotations ?? {}))
+  const isCertain =
+    gateway === undefined &&
+    parseRanges(ranges).length === ranges.length &&
+    header === undefined &&
+    (usesProxyProtocol || snatCause === undefined) &&
+    !keys.some((key) => /(?:source-range|satisfy|snippet|ssl-passthrough)$/.test(key))
+  if (isCertain) return { object, what: `${installation.name} admits only ${ranges.join(', ')}` }
+  const what = `${installation.name} seems by its class and its allow list to have an internal load balancer`
+  return { object, what, doubt: missingSetting({ name: 'private', entry: names[0] ?? '' }) }
 }
 
 function planToController(context: ExplainContext, { from, entryPoint, request }: StepInputs['entryPoint']): StepPlan {
