@@ -296,6 +296,16 @@ describe('isolation', () => {
   ])('with %s', async (_, objects, expected) => {
     expect(await isolation(objects)).toMatch(expected)
   })
+
+  it.each([
+    ['load balancer', [isPrivate, binding, site()]],
+    ['list', [front(), binding, site(lan)]],
+  ])('with a TargetGroupBinding and a private %s is decided by the line that the doubt shows', async (_, objects) => {
+    const entry = 'svc/ingress-nginx/ingress-nginx-controller'
+    expect(await isolation(objects)).toContain(`private: ['${entry}']`)
+    expect(await isolation(objects, { private: [entry] })).toBe('holds')
+    expect(await isolation([isPrivate, binding, site()], { private: ['nginx'] })).toMatch(/TargetGroupBinding/)
+  })
 })
 
 describe('a login of nginx', () => {

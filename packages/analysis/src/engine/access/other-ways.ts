@@ -1,7 +1,15 @@
 // The two premises of a denial that concern how else a client may get to the rule: through a second controller, or
 // through something else that leads to the first.
 
-import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import {
+  type Ingress,
+  type KubeObject,
+  keyOf,
+  type ObjectRef,
+  printRef,
+  refOf,
+  type Service,
+} from '@kubewire/kube-model'
 import { coveringHostnames, routeServices } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { type AddressRules, addressRulesOf } from '@kubewire/nginx-gen/internal'
@@ -123,6 +131,19 @@ export function findOtherWay(denial: Denial): Doubt | undefined {
       hop.stage === 'route'
         ? 'make nginx see the client, with use-forwarded-headers and proxy-real-ip-cidr'
         : 'remove it'
+    const bound = services.find((one) =>
+      vendorObjectsWithBackend(context.input.objects, refOf(one, 'Service')).some(
+        (other) => isBinding(other) && printRef(refOf(other)) === printRef(front),
+      ),
+    )
+    if (bound !== undefined)
+      return {
+        what,
+        object: front,
+        field: 'spec',
+        reason: missingSetting({ name: 'private', entry: entryOf(bound) }),
+        fix,
+      }
     return { what, object: front, field: 'spec', reason: invalidField('spec'), fix: `${fix}, or make it private` }
   }
   if (hop.stage !== 'service') return undefined
@@ -142,6 +163,10 @@ export function findOtherWay(denial: Denial): Doubt | undefined {
     fix: "remove the controller's host ports, hostNetwork or node ports, or check that a firewall closes them",
   }
 }
+
+/** The load balancer of a TargetGroupBinding is not in the files, so only its Service's entry in `private` shows its scope. */
+const isBinding = ({ kind }: KubeObject): boolean => kind === 'TargetGroupBinding'
+const entryOf = (service: Service): string => `svc/${keyOf(service)}`
 
 /** The node ports of a rendered Service are side entries. */
 function isOnNodes({ entryPoint }: Denial): boolean {
@@ -199,7 +224,11 @@ function findRoutingObject({ context, entryPoint, request }: Denial, own: readon
   })
   const [other] = route
     ? [route]
-    : services.flatMap((one) => vendorObjectsWithBackend(input.objects, refOf(one, 'Service')))
+    : services.flatMap((one) =>
+        vendorObjectsWithBackend(input.objects, refOf(one, 'Service')).filter(
+          (object) => !(isBinding(object) && context.options.private?.includes(entryOf(one))),
+        ),
+      )
   return other && refOf(other)
 }
 
