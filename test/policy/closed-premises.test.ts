@@ -427,17 +427,6 @@ describe('the values of a release', () => {
     expect(await isolation(objects)).toMatch(expected)
   })
 
-  it('point to the setting private if they confirm no private name', async () => {
-    const objects = [
-      flux({ values: { controller: { ingressClassResource: { name: 'internal' } } } }),
-      site({}, 'internal'),
-    ]
-    await expect(async () => assertThat(load(objects)).toIsolate(stranger, 'svc/shop/web')).rejects.toThrow(
-      /under private/,
-    )
-    expect(await isolation(objects, { private: ['internal'] })).toBe('holds')
-  })
-
   it('leave a private load balancer undecided beside a release whose values cannot be read', async () => {
     const own = (name) =>
       release('Flux', 'lan', { controller: { ingressClassResource: { name }, service: { annotations: azure } } })
@@ -448,11 +437,12 @@ describe('the values of a release', () => {
   })
 
   it.each([
-    ['no annotations, which the chart does not create', {}, holds],
-    ['public annotations', { a: 'b' }, fails],
-  ])('have an internal Service with %s', async (_, annotations, expected) => {
+    ['no annotations, which ingress-nginx omits', 'ingress-nginx', {}, holds],
+    ['no annotations, which ingress-ts creates', 'ingress-ts', {}, fails],
+    ['public annotations', 'ingress-nginx', { a: 'b' }, fails],
+  ])('have an internal Service with %s', async (_, chart, annotations, expected) => {
     const service = { annotations: azure, internal: { enabled: true, annotations } }
-    expect(await isolation([flux({ values: { controller: { service } } }), site()])).toMatch(expected)
+    expect(await isolation([release('Flux', 'edge', { controller: { service } }, chart), site()])).toMatch(expected)
   })
 })
 

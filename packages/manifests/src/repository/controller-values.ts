@@ -65,7 +65,7 @@ export function readControllerValues(release: Release, valueTexts: readonly stri
     flags: flagsOf(controller, namespace),
     config: textsOf(controller['config'], addressKeys),
     allowList: (textOf(fieldsOf(controller['config'])['whitelist-source-range']) ?? '').split(/[\s,]+/).filter(Boolean),
-    services: servicesOf(fieldsOf(controller['service']), name, namespace),
+    services: servicesOf(chart, fieldsOf(controller['service']), name, namespace),
   }
 }
 
@@ -105,9 +105,11 @@ function flagsOf(controller: UnvalidatedFields, namespace: string): { readonly [
   }
 }
 
-function servicesOf(values: UnvalidatedFields, name: string, namespace: string): readonly Service[] {
+function servicesOf(chart: string, values: UnvalidatedFields, name: string, namespace: string): readonly Service[] {
   if (!isOn(values)) return []
   const internal = fieldsOf(values['internal'])
+  // The chart of ingress-nginx creates it only with annotations.
+  const hasInternal = internal['enabled'] === true && (chart === 'ingress-ts' || !isEmpty(internal['annotations']))
   const build = (own: UnvalidatedFields, suffix: string): Service => ({
     kind: 'Service',
     metadata: { name: name + suffix, namespace, annotations: textsOf(own['annotations']) },
@@ -128,7 +130,6 @@ function servicesOf(values: UnvalidatedFields, name: string, namespace: string):
   })
   return [
     ...(isOn(fieldsOf(values['external'])) ? [build(values, '')] : []),
-    // The charts create it only with annotations.
-    ...(internal['enabled'] === true && !isEmpty(internal['annotations']) ? [build(internal, '-internal')] : []),
+    ...(hasInternal ? [build(internal, '-internal')] : []),
   ]
 }
