@@ -13,6 +13,7 @@ import { isAnalysedKind } from '../input/api-versions.ts'
 import { hasAllOfKind } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
+import { policiesBesideHook } from './hook-policies.ts'
 import {
   allMatch,
   anyMatch,
@@ -117,6 +118,7 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
   })
   const isolatingPoliciesOf = (pod: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
     policiesThatSelect(pod).filter((policy) => policyRulesOf(policy, direction) !== undefined)
+  const temporary = networkPolicies(input.temporaryHooks ?? [])
   const unevaluated = findUnevaluatedPolicies(input, all)
 
   /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `remoteEnd` is the other end. */
@@ -150,7 +152,13 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
     const [selectedEnd, remoteEnd] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
     if (selectedEnd.kind !== 'pod') return { verdict: true, isolatingPolicies: [], ruleResults: [] }
     const { pod } = selectedEnd
-    const policies = isolatingPoliciesOf(pod, direction)
+    const ofHook = policiesBesideHook(temporary, flow.from).filter(
+      (policy) =>
+        policy.metadata?.namespace === pod.namespace &&
+        selectsLabels(policy.spec?.podSelector, pod.labels) &&
+        policyRulesOf(policy, direction) !== undefined,
+    )
+    const policies = [...isolatingPoliciesOf(pod, direction), ...ofHook]
     // A malformed policy still isolates the Pod, but its rules are not trusted; see `undecidedByUnknownPolicies`.
     const ruleResults = policies
       .filter((policy) => findUnknownField(policy) === undefined)

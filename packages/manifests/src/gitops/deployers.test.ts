@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Flux variables
 // What Flux, Argo CD and Helm deploy from the same files.
-import { diff } from '@kubewire/analysis'
+import { diff, explain } from '@kubewire/analysis'
 import { describe, expect, it } from 'vitest'
 import { collectWithFakePrograms } from '../fixtures/fake-programs.ts'
 import { argoApplication, chartFiles, fluxKustomization, helmRelease, object, service } from '../fixtures/objects.ts'
@@ -59,6 +59,34 @@ describe('a hook', () => {
       return load({ 'a.yaml': argoApplication(), 'apps/a.yaml': policy })
     }
     expect(diff(loadWith([{ port: 80 }], {}), loadWith([port], labels)).hasUncomparedChanges).toBe(needsReview)
+  })
+
+  it.each([
+    ['of the same phase', argoHook('PreSync'), 'reaches'],
+    ['of another phase', argoHook('PostSync'), 'fails'],
+    ['that is no hook', {}, 'fails'],
+  ])('that is a NetworkPolicy admits only Jobs that run beside it: a Job %s', async (_, annotations, verdict) => {
+    const policy = (name, ingress, own = {}) => ({
+      ...object('networking.k8s.io/v1 NetworkPolicy', '', { podSelector: {}, ingress }),
+      metadata: { name, annotations: own },
+    })
+    const labels = { app: 'db' }
+    const containers = [{ name: 'a', image: 'a', ports: [{ containerPort: 5432 }] }]
+    const input = load({
+      'a.yaml': argoApplication(),
+      'apps/deny.yaml': policy('deny', []),
+      'apps/admit.yaml': policy('admit', [{}], argoHook('PreSync', 'HookSucceeded')),
+      'apps/db.yaml': { ...object('v1 Pod', '', { containers }), metadata: { name: 'db', labels } },
+      'apps/service.yaml': {
+        ...object('v1 Service', '', { selector: labels, ports: [{ port: 5432 }] }),
+        metadata: { name: 'db' },
+      },
+      'apps/job.yaml': {
+        ...object('batch/v1 Job', '', { template: { spec: { containers, restartPolicy: 'Never' } } }),
+        metadata: { name: 'migrate', annotations },
+      },
+    })
+    expect((await explain(input, { from: 'job/shop/migrate', to: 'db.shop:5432' })).verdict).toBe(verdict)
   })
 
   const temporary = hook(helmHook('pre-install', 'hook-succeeded'))
