@@ -433,6 +433,9 @@ describe('the values of a release', () => {
     const objects = [own('nginx'), flux({ valuesFrom }), site()]
     expect(await isolation(objects)).toMatch(/edge\/edge.*cannot be read.*private: \['nginx'\]/s)
     expect(await isolation(objects, { private: ['nginx'] })).toBe('holds')
+    const withFile = release('Argo CD', 'edge', {})
+    withFile.spec.source.helm = { valueFiles: ['$values/missing.yaml'] }
+    expect(await isolation([own('nginx'), withFile, site()])).toMatch(/cannot be read/)
     expect(await isolation([own('internal'), flux({ valuesFrom }), site({}, 'internal')])).toBe('holds')
   })
 

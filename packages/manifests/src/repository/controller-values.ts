@@ -28,15 +28,18 @@ const ownFlags = [
 /**
  * Returns undefined for another chart, and `unreadable` if the values cannot be read or a patch may override them.
  *
- * @param valueTexts - its values files and inline values, in order
+ * @param valueTexts - its values files and inline values, in order; undefined if a file is missing
  */
-export function readControllerValues(release: Release, valueTexts: readonly string[]): Skipped['controller'] {
+export function readControllerValues(
+  release: Release,
+  valueTexts: readonly string[] | undefined,
+): Skipped['controller'] {
   const { helm, remoteChart, sourceDescription = '', postRenderers = [], path, whyNotRenderable } = release
   // Without its repository, a HelmRelease still names the chart, or else the OCIRepository.
   const source = remoteChart?.chart ?? sourceDescription.replace(/^ of \w+ /, '').split(' ')[0]
   const chart = (['ingress-nginx', 'ingress-ts'] as const).find((name) => source?.split('/').at(-1) === name)
   if (chart === undefined) return undefined
-  if (helm === undefined || path !== undefined || whyNotRenderable !== undefined) return 'unreadable'
+  if (!helm || !valueTexts || path !== undefined || whyNotRenderable !== undefined) return 'unreadable'
   const values = mergeHelmValues([
     ...valueTexts,
     ...helm.set.map((pair) => layerOf(pair, (text) => (/^(?:true|false|null)$/.test(text) ? JSON.parse(text) : text))),

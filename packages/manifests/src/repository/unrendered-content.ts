@@ -41,7 +41,7 @@ export function summarizeUnrenderedRelease(
     [...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'),
   )
   const hasAllFiles = release.ignoresMissingFiles || valuesFiles.length === (helm?.valuesFiles.length ?? 0)
-  const controller = isDeployed && hasAllFiles ? readControllerValues(release, values) : undefined
+  const controller = isDeployed ? readControllerValues(release, hasAllFiles ? values : undefined) : undefined
   return {
     // Users store this digest in test snapshots, so the list must not change. `relevantSpec` is the spec without
     // the fields that cannot affect networking, and `remoteChart` is its chart if that is not in the repository.
