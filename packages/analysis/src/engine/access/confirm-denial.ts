@@ -4,7 +4,7 @@
 import { type Ingress, type ObjectRef, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
-import { flattenDirectives, snippetDirectives } from '@kubewire/nginx-gen/internal'
+import { flattenDirectives, isCanary, snippetDirectives } from '@kubewire/nginx-gen/internal'
 import { type Doubt, placeholderFix } from '../../cluster/doubt.ts'
 import { invalidField, missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { mayAffect } from '../../cluster/request-doubts.ts'
@@ -260,8 +260,7 @@ function findOtherRule({ context: { sampledOwner, snapshot }, decision, route, h
   if (sampledOwner === undefined || serving === undefined || hop.cause?.field === '') return undefined
   const { name, namespace, kind } = sampledOwner
   const owner = kind === 'Ingress' ? snapshot.ingresses.get(name, namespace) : undefined
-  const isCanary = owner?.metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] === 'true'
-  if (printRef(serving) === printRef(sampledOwner) || isCanary) return undefined
+  if (printRef(serving) === printRef(sampledOwner) || isCanary(owner)) return undefined
   const what = `${printRef(serving)} serves this request, and another may get to ${printRef(sampledOwner)}`
   return { what, object: sampledOwner, field: 'spec.rules', reason: unsimulated('every request'), fix: 'test its URLs' }
 }

@@ -4,12 +4,13 @@
 
 import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
+import { isCanary as hasCanaryAnnotation } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
 import { resolveCluster } from '../../cluster/resolve-cluster.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
 import { upstreamNameOf } from './ingress-by-nginx.ts'
-import { type IngressPathRule, listIngressPathRules, nginxAnnotationPrefix } from './ingress-rules.ts'
+import { type IngressPathRule, listIngressPathRules } from './ingress-rules.ts'
 
 /** A host and path whose requests go to an Ingress. */
 export interface ServedPath {
@@ -48,14 +49,13 @@ export function createServedPathLister(input: Input, options: IngressOptions = {
 }
 
 function declaredPaths(ingress: Ingress): readonly ServedPath[] {
-  const isCanary = ingress.metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] === 'true'
   return listIngressPathRules([ingress]).map(({ host, path, field, backend }) => ({
     ingress,
     host,
     path: path || '/',
     field,
     service: backend?.service?.name,
-    isCanary,
+    isCanary: hasCanaryAnnotation(ingress),
   }))
 }
 
