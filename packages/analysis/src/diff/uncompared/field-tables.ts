@@ -99,7 +99,8 @@ export const harmlessFields: readonly HarmlessEntry[] = [
   },
   {
     ...entry('ConfigMap, Secret', '', 'data binaryData stringData type immutable metadata.annotations'),
-    reason: 'What a controller reads is simulated, and the rest counts as variables do',
+    reason:
+      'What a controller reads is simulated. Other data counts only for a proxy, or if its name suggests access control',
   },
   {
     ...entry('workload', 'pod.spec.dnsConfig', 'options'),

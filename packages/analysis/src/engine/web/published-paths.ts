@@ -110,7 +110,7 @@ function conclusivePath(
   return inconclusive
 }
 
-/** Reports whether a failure comes from another rule of the owner, which differs from this one in what fails. */
+/** Reports whether the sample request hit a broken sibling rule. Its failure says nothing about this rule. */
 function isOfOtherRule({ snapshot }: ExplainContext, { owner, field }: Publication, cause: Hop['cause']): boolean {
   if (field === undefined || cause?.object === undefined || printRef(cause.object) !== printRef(owner)) return false
   const [other] = /^spec\.rules\[\d+\](?:\.http\.paths\[\d+\])?/.exec(cause.field) ?? []
