@@ -177,9 +177,9 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
   const { key, reason: message } = entry
   const recordEvent = (object: KubeObject, why: string, what = 'nginx rejected the resulting configuration'): void =>
     events.record({ object, type: 'Warning', reason: 'Quarantined', message: `${what}: ${why}` })
-  if (entry.kind === 'ingress' && entry.rejectedVersions[0]?.extension !== undefined) {
+  if (entry.kind === 'ingress' && entry.rejectedVersions[0]?.thrown !== undefined) {
     const { outcome } = entry
-    log.error(`Ingress is quarantined until it or the extension changes, ${outcome}`, { ingress: key, message })
+    log.error(`Ingress is quarantined until the extension accepts it, ${outcome}`, { ingress: key, message })
     recordEvent(entry.ingress, `${message}; ${outcome}`, 'the Ingress is rejected')
   } else if (entry.kind === 'ingress') {
     const { outcome } = entry

@@ -87,8 +87,7 @@ function hasSameInputs(
   { rejectedVersions, ingressesSharingHosts }: QuarantinedIngress,
   { ingressReader, snapshot, extension }: PipelineSettings,
 ): boolean {
-  if (rejectedVersions.some((version) => version.extension !== undefined && version.extension !== extension))
-    return false
+  if (rejectedVersions.some(({ thrown }) => thrown !== undefined && thrown.extension !== extension)) return false
   const hasSameFeatures = (parsed: ParsedIngress): boolean =>
     deepEqual(ingressReader(parsed.ingress, /* isLastGood */ true).features, parsed.features)
   const isUnchanged = (other: Ingress): boolean =>

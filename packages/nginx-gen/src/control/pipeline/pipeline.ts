@@ -53,7 +53,7 @@ import {
 } from '../graph/inputs.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { renewalErrorOf, withLastGoodKeyPairs } from '../quarantine/last-good-pairs.ts'
-import { Quarantine, type QuarantineEntry } from '../quarantine/quarantine.ts'
+import { Quarantine, type QuarantinedIngress, type QuarantineEntry } from '../quarantine/quarantine.ts'
 import {
   mainConfigMap,
   type SettingTexts,
@@ -235,11 +235,11 @@ export class Pipeline {
     quarantine.addedInUpdate.clear()
   }
 
-  #buildExtensionEntry({ ingress, message }: ExtensionRenderError): QuarantineEntry | undefined {
+  #buildExtensionEntry({ ingress, message, renderAgain }: ExtensionRenderError): QuarantineEntry | undefined {
     const key = objectKey(ingress.namespace, ingress.name)
     const version = this.outputs.ingressesToTranslate.get(key)?.parsed.ingress
     if (version === undefined || !usesExtension(version, this.settings.context.options)) return undefined
-    return this.createQuarantineEntryBuilder()(key, message, this.extension)[0]
+    return this.createQuarantineEntryBuilder()(key, message, { extension: this.extension, renderAgain })[0]
   }
 
   /**
@@ -261,14 +261,14 @@ export class Pipeline {
   createQuarantineEntryBuilder(): (
     key: string,
     reason: string,
-    extension?: NamedExtension,
+    thrown?: QuarantinedIngress['rejectedVersions'][number]['thrown'],
   ) => readonly QuarantineEntry[] {
     const chosenIngresses = new Map(this.outputs.ingressesToTranslate.entries())
     const { quarantine } = this
-    return (key, reason, extension) =>
+    return (key, reason, thrown) =>
       buildQuarantineEntry(
         key,
-        { reason, extension },
+        { reason, thrown },
         {
           chosenIngresses,
           quarantine,

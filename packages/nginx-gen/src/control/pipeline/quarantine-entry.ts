@@ -22,7 +22,7 @@ interface EntrySources {
 /** Returns the entry as a list of one, or an empty list if the Ingress is not in `chosenIngresses`. */
 export function buildQuarantineEntry(
   key: string,
-  { reason, extension }: Pick<QuarantinedIngress['rejectedVersions'][number], 'reason' | 'extension'>,
+  { reason, thrown }: Pick<QuarantinedIngress['rejectedVersions'][number], 'reason' | 'thrown'>,
   { chosenIngresses, quarantine, settings, groups }: EntrySources,
 ): readonly QuarantineEntry[] {
   const chosen = chosenIngresses.get(key)
@@ -31,13 +31,13 @@ export function buildQuarantineEntry(
   const earlierEntry = quarantine
     .list('ingress')
     .find((entry) => entry.key === key && isSameIngress(entry.ingress, ingress))
-  const rejectedVersions = [...(earlierEntry?.rejectedVersions ?? []), { version, parsed, reason, extension }]
+  const rejectedVersions = [...(earlierEntry?.rejectedVersions ?? []), { version, parsed, reason, thrown }]
 
   // The last good version is next in the order only after `wanted`.
   const lastGood = version === 'wanted' ? quarantine.lastGoodIngress(ingress, settings.context) : undefined
   // If the Ingress has not changed since nginx accepted it, a change elsewhere has broken both versions.
   const isLastGoodRejected = lastGood !== undefined && isSameIngress(lastGood, ingress)
-  if (isLastGoodRejected) rejectedVersions.push({ version: 'last-good', parsed, reason, extension })
+  if (isLastGoodRejected) rejectedVersions.push({ version: 'last-good', parsed, reason, thrown })
   const fallback = chooseFallback(ingress, rejectedVersions, { quarantine, settings })
 
   // The other Ingresses on the same hosts. A change to one of them releases the entry.

@@ -36,7 +36,9 @@ export interface QuarantinedIngress {
     readonly parsed: ParsedIngress
     readonly reason: string
     /** Set if nginx never saw the version, because this extension threw for it. */
-    readonly extension?: NamedExtension | undefined
+    readonly thrown?:
+      | { readonly extension: NamedExtension | undefined; readonly renderAgain: () => unknown }
+      | undefined
   }[]
   readonly servesLastGood: boolean
   /** What is served or closed instead, for messages. */

@@ -39,6 +39,12 @@ function install(world, extension) {
   return world.runUntilIdle()
 }
 
+function elapse(world) {
+  world.nowMs += 5000
+  world.synchronizer.tick()
+  return world.runUntilIdle()
+}
+
 const start = (extension, ingresses, routes?) =>
   install(new SyncSimulation([...teaServiceObjects, settingsConfigMap({}), ...ingresses], {}, routes), extension)
 
@@ -63,6 +69,19 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     const world = await start(docsExtension(step), [site('a', bad)])
     await install(world, docsExtension(step, { toHost: String }))
     expect(versions(world)).toEqual({ a: 'wanted' })
+  })
+
+  it.each([
+    { recovers: true, served: { a: 'wanted' } },
+    { recovers: false, served: {} },
+  ])('is called again without an edit, and recovers: $recovers', async ({ recovers, served }) => {
+    let isBroken = true
+    const toHost = (text) => new URL(isBroken ? bad : text).host
+    const world = await start(docsExtension(step, { toHost }), [site('a', good)])
+    const calls = world.calls.length
+    isBroken = !recovers
+    await elapse(world)
+    expect([versions(world), messages(world).length, world.calls.length > calls]).toEqual([served, 1, recovers])
   })
 
   it.each([

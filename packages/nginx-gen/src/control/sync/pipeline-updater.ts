@@ -8,12 +8,15 @@ import { annotationTextsOf } from '../../read/protections/declared.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
 import type { QuarantineEntry } from '../quarantine/quarantine.ts'
+import { releaseRecoveredIngresses } from './extension-errors.ts'
 import { addedEntries } from './pending.ts'
 import type { RetestScheduler } from './retries.ts'
 import type { SyncEffects } from './sync-port.ts'
 
 /** An update can find Secrets to fetch, whose content may refer to further Secrets. Each step needs another update. */
 const maxRepeatedUpdates = 3
+
+const extensionRetryMs = 5000
 
 /** Updates the pipeline, and repeats that up to `maxRepeatedUpdates` times for the Secrets and DNS results it needs. */
 export class PipelineUpdater {
@@ -22,6 +25,7 @@ export class PipelineUpdater {
   readonly #retestScheduler: RetestScheduler
   readonly #hasSyncedOnce: () => boolean
   #rejectedExtension: Pipeline['extension']
+  #nextExtensionRetryMs = 0
 
   /** `effects` performs the side effects, such as reporting. */
   constructor(
@@ -93,6 +97,16 @@ export class PipelineUpdater {
     return true
   }
 
+  /**
+   * An extension may throw only for a while, as when a file is missing. Returns true if it now accepts a rejected
+   * Ingress, so that an update is needed.
+   */
+  retryExtension(nowMs: number): boolean {
+    if (this.#pipeline.extension === undefined || nowMs < this.#nextExtensionRetryMs) return false
+    this.#nextExtensionRetryMs = nowMs + extensionRetryMs
+    return releaseRecoveredIngresses(this.#pipeline)
+  }
+
   #updateOnce(): void {
     const pipeline = this.#pipeline
     const added: QuarantineEntry[] = []
@@ -120,8 +134,8 @@ export class PipelineUpdater {
     const ofRender = quarantine
       .list('ingress')
       .flatMap(({ key, rejectedVersions }) =>
-        rejectedVersions.flatMap(({ version, extension, reason }) =>
-          version === 'last-good' && extension !== undefined ? { key, message: reason } : [],
+        rejectedVersions.flatMap(({ version, thrown, reason }) =>
+          version === 'last-good' && thrown !== undefined ? { key, message: reason } : [],
         ),
       )
     const ofResolve = [...quarantine.lastGood.ingresses].flatMap(([key, ingress]) => {

@@ -117,10 +117,11 @@ export class Synchronizer {
     }
   }
 
-  /** Runs the timed work of `#retestScheduler` and `#accessGuard`, if any is due. Call it every second. */
+  /** Runs the timed work of `#retestScheduler`, `#updater` and `#accessGuard`, if any is due. Call it every second. */
   tick(): void {
     if (this.#isClosed) return
     this.#retestScheduler.runDue(() => this.dispatch({ kind: 'changed' }))
+    if (this.#updater.retryExtension(this.#effects.nowMs())) this.dispatch({ kind: 'changed' })
     if (this.#runningRenderedConfig !== undefined && this.#accessGuard.needsUpdate()) this.dispatch({ kind: 'overdue' })
   }
 

@@ -21,7 +21,8 @@ export function renderExtension(context: RenderContext, options: ExtendedOptions
       return outputs
     } catch (error) {
       if (route.ingress?.kind !== 'Ingress') throw error
-      throw new ExtensionRenderError(route.ingress, describeExtensionError(family, error, options), error)
+      const message = describeExtensionError(family, error, options)
+      throw new ExtensionRenderError(route.ingress, message, error, () => renderExtension(context, options))
     }
   })
 }

@@ -7,10 +7,13 @@ import type { ExtendedOptions } from './extended-options.ts'
 /** An extension has thrown while it rendered a location of `ingress`. */
 export class ExtensionRenderError extends Error {
   readonly ingress: ObjectRef
+  /** Renders the location again, and throws if the extension still does. */
+  readonly renderAgain: () => unknown
 
-  constructor(ingress: ObjectRef, message: string, cause: unknown) {
+  constructor(ingress: ObjectRef, message: string, cause: unknown, renderAgain: () => unknown) {
     super(message, { cause })
     this.ingress = ingress
+    this.renderAgain = renderAgain
   }
 }
 
