@@ -17,6 +17,7 @@ import { closedMarkerOf } from '../../read/translate/closed-version.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { chooseVersion } from './choose-version.ts'
+import { addExtensionStage } from './extension-stage.ts'
 import { describeFallback } from './fallback-versions.ts'
 import type { ChosenIngress } from './outputs.ts'
 import type { StageContext } from './stage-parts.ts'
@@ -30,7 +31,7 @@ export interface VersionStages {
 }
 
 /**
- * Adds four stages to the graph:
+ * Adds the stage of extension-stage.ts to the graph, and these four:
  *
  * 1. `ingresses` chooses the version of each Ingress.
  * 2. `ownership` decides which object gets each host name.
@@ -48,10 +49,12 @@ export function addVersionStages(parts: StageContext): VersionStages {
   })
   const overBudget: PipelineTable<true> = graph.table()
   const allClaimants = (): readonly HostClaimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
+  const noteExtensionError = addExtensionStage(parts, versions)
 
   const ingressStage = graph.stage('ingresses', (key) => {
     const { inCluster, chosen } = chooseVersion(key, parts)
     if (inCluster === undefined) return
+    if (chosen?.version !== 'wanted' && chosen?.version !== 'last-good') noteExtensionError(inCluster)
     const { annotationsPrefix, hostOwnership } = settings().context.options
     const claimant = claimantOf(inCluster, chosen, annotationsPrefix, hostOwnership)
     // `--host-ownership` reserves host names for their owners. Without it, only exact `server-alias` names can be lost.

@@ -102,7 +102,7 @@ export class Quarantine {
   }
 
   /** Looks up the stored entry with this kind and key. A later `add` may have replaced the given one. */
-  current({ kind, key }: QuarantineEntry): QuarantineEntry | undefined {
+  current({ kind, key }: Pick<QuarantineEntry, 'kind' | 'key'>): QuarantineEntry | undefined {
     return this.#entries.get(`${kind} ${key}`)
   }
 

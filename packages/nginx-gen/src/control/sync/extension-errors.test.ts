@@ -1,5 +1,6 @@
 // Tests an extension that throws, from the change of an Ingress to what nginx serves.
 
+import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { backend, settingsConfigMap, simpleIngress, teaServiceObjects } from '../../fixtures/sync-objects.ts'
 import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
@@ -8,11 +9,11 @@ import { createExtension } from '../../read/extension.ts'
 /** The annotation `docs-url` becomes a header. `toHost` runs in the function `step`. */
 function docsExtension(
   step,
-  { toHost = (text) => new URL(text).host, protective = false, resolve = (text) => text } = {},
+  { toHost = (text) => new URL(text).host, protective = false, scope = 'location', resolve = (text) => text } = {},
 ) {
   const { families } = createExtension(({ at, defineAnnotation, directive, literal, values }) => {
     const value = values.textOf(/^.+$/, 'a URL')
-    const url = defineAnnotation({ names: ['docs-url'], risk: 'Low', value, invalid: 'ignore', protective })
+    const url = defineAnnotation({ names: ['docs-url'], risk: 'Low', value, invalid: 'ignore', protective, scope })
     const convert = (now, text, context) => (now === step && text !== undefined ? toHost(text, context) : text)
     const header = (text) => at('response', directive('add_header', 'X-Docs', literal(text)))
     const family = {
@@ -104,6 +105,49 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     const world = await start(docsExtension(step, { toHost: String, protective }), ingresses)
     await install(world, docsExtension(step, { protective }))
     expect(versions(world)).toEqual({ a: version, b: 'wanted' })
+  })
+
+  const failing = { 'keep-alive': '66' }
+  const ofSettings = (text, { settings }) => new URL(settings['keep-alive'] === 66 ? bad : text).host
+  const sibling = site('b', undefined, { host: 'a.example.org', path: '/b' })
+
+  it.each([
+    { name: 'one Ingress', other: site('b'), protective: false, isApplied: true },
+    { name: 'two', other: site('b', good), protective: false, isApplied: false },
+    { name: 'one that may protect a shared host', other: sibling, protective: true, isApplied: false },
+  ])('applies a ConfigMap that makes it throw for $name: $isApplied', async ({ other, protective, isApplied }) => {
+    const world = await start(docsExtension(step, { toHost: ofSettings, protective }), [site('a', good), other])
+    const before = structuredClone(world.nginx)
+    await world.put(settingsConfigMap(failing)).run(20)
+    expect([isDeepStrictEqual(world.nginx, before), world.reports.at(-1).kind]).toEqual(
+      isApplied ? [false, 'accepted'] : [true, 'failed'],
+    )
+    if (!isApplied) expect(world.reports.filter(({ kind }) => kind === 'quarantined')).toEqual([])
+    await world.put(settingsConfigMap({})).runUntilIdle()
+    expect(versions(world)).toEqual({ a: 'wanted', b: 'wanted' })
+  })
+
+  it('applies a ConfigMap beside Ingresses that are already closed', async () => {
+    const extension = docsExtension(step, { toHost: ofSettings, protective: true })
+    const world = await start(extension, [site('a', good), site('b', good)])
+    await world.put(settingsConfigMap(failing)).run(20)
+    await world.put(site('a')).runUntilIdle()
+    await world.put(site('a', good)).runUntilIdle()
+    await world.put(settingsConfigMap({ ...failing, 'keep-alive-requests': '7' })).runUntilIdle()
+    expect(versions(world)).toEqual({ a: 'closed', b: 'closed' })
+  })
+
+  it.each([
+    { scope: 'ingress', other: sibling, isReady: false },
+    { scope: 'ingress', other: site('b'), isReady: true },
+    { scope: 'location', other: sibling, isReady: true },
+  ])('starts without a protection of the scope $scope: $isReady', async ({ scope, other, isReady }) => {
+    const world = new SyncSimulation([...teaServiceObjects, settingsConfigMap({}), site('a', bad), other])
+    world.pipeline.configure({}, { extension: docsExtension(step, { protective: true, scope }) })
+    await world.run(20)
+    expect(world.nginx !== undefined).toBe(isReady)
+    await world.put(site('a', good)).runUntilIdle()
+    expect(versions(world)).toEqual({ a: 'wanted', b: 'wanted' })
   })
 })
 

@@ -4,13 +4,12 @@
 // The "extension" is a user's module that adds to the configuration (flag `--extension`). If an update throws with a
 // new extension, or the caller finds that it fails `nginx -t`, the last extension that nginx accepted is restored.
 
-import { annotationTextsOf } from '../../read/protections/declared.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
 import type { QuarantineEntry } from '../quarantine/quarantine.ts'
-import { releaseRecoveredIngresses } from './extension-errors.ts'
 import { addedEntries } from './pending.ts'
 import type { RetestScheduler } from './retries.ts'
+import { releaseRecoveredIngresses } from './retry-extension.ts'
 import type { SyncEffects } from './sync-port.ts'
 
 /** An update can find Secrets to fetch, whose content may refer to further Secrets. Each step needs another update. */
@@ -24,6 +23,8 @@ export class PipelineUpdater {
   readonly #effects: SyncEffects
   readonly #retestScheduler: RetestScheduler
   readonly #hasSyncedOnce: () => boolean
+  /** The Ingresses that updates have quarantined. While updates fail, nginx may still serve them. */
+  readonly #unreportedEntries = new Map<string, QuarantineEntry>()
   #rejectedExtension: Pipeline['extension']
   #nextExtensionRetryMs = 0
 
@@ -109,59 +110,16 @@ export class PipelineUpdater {
 
   #updateOnce(): void {
     const pipeline = this.#pipeline
-    const added: QuarantineEntry[] = []
-    const update = (): void => pipeline.update((entry) => added.push(entry))
+    const update = (): void => pipeline.update((entry) => this.#unreportedEntries.set(entry.key, entry))
     try {
       update()
-      this.#throwIfExtensionDropsIngresses()
     } catch (error) {
       const isReverted = this.revertExtension(error instanceof Error ? error.message : String(error))
       if (!isReverted) throw error
       update()
-    } finally {
-      for (const entry of added)
-        if (pipeline.quarantine.current(entry) === entry) this.#effects.report({ kind: 'quarantined', entry })
     }
-  }
-
-  /**
-   * A new version of the extension that throws for several served Ingresses is more likely at fault than they are. One
-   * Ingress is enough if its rejection could remove a protection from others.
-   */
-  #throwIfExtensionDropsIngresses(): void {
-    const { quarantine, settings } = this.#pipeline
-    if (this.unacceptedExtension() === undefined || quarantine.lastGood.extension === undefined) return
-    const ofRender = quarantine
-      .list('ingress')
-      .flatMap(({ key, rejectedVersions }) =>
-        rejectedVersions.flatMap(({ version, thrown, reason }) =>
-          version === 'last-good' && thrown !== undefined ? { key, message: reason } : [],
-        ),
-      )
-    const ofResolve = [...quarantine.lastGood.ingresses].flatMap(([key, ingress]) => {
-      const problem = settings.ingressReader(ingress, true).problems.find(({ code }) => code === 'NGX_EXTENSION')
-      return problem === undefined ? [] : { key, message: problem.message }
-    })
-    const [first, ...others] = [...ofRender, ...ofResolve]
-    if (first === undefined) return
-    if (others.length > 0) throw new Error(`it throws for ${others.length + 1} served Ingresses: ${first.message}`)
-    if (this.#mayProtectSharedHost(first.key))
-      throw new Error(`it throws for the Ingress ${first.key}, which may protect a shared host: ${first.message}`)
-  }
-
-  /** A protective annotation can apply to whole hosts (`inServer`), whereas a closed version closes only its paths. */
-  #mayProtectSharedHost(key: string): boolean {
-    const { quarantine, settings } = this.#pipeline
-    const { ingresses, extension } = quarantine.lastGood
-    const served = settings.ingressReader(ingresses.get(key), true)
-    const texts = annotationTextsOf(served.ingress, settings.context.options)
-    const isProtected = extension?.families?.some(({ annotations }) =>
-      annotations.some(({ protective, names }) => protective && names.some((name) => texts.has(name))),
-    )
-    if (!isProtected) return false
-    return [...ingresses].some(
-      ([otherKey, other]) =>
-        otherKey !== key && settings.ingressReader(other, true).hosts.some((host) => served.hosts.includes(host)),
-    )
+    for (const entry of this.#unreportedEntries.values())
+      if (pipeline.quarantine.current(entry) === entry) this.#effects.report({ kind: 'quarantined', entry })
+    this.#unreportedEntries.clear()
   }
 }

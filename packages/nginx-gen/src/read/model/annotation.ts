@@ -35,7 +35,10 @@ export type AnnotationFault = Pick<Problem, 'message' | 'missing' | 'needsSettin
 export interface Annotation<T> {
   readonly names: readonly [string, ...string[]]
   readonly group: AnnotationGroup
-  /** Whether ingress-nginx classifies the annotation as applying to a location or to the whole Ingress. */
+  /**
+   * Whether ingress-nginx classifies the annotation as applying to a location or to the whole Ingress. An extension's
+   * annotation that protects whole hosts (`inServer`) must have `ingress`.
+   */
   readonly scope: 'ingress' | 'location'
   /** The Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`. */
   readonly risk: RiskLevel

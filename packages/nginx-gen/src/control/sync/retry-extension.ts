@@ -1,7 +1,8 @@
-// Examines the Ingresses for which the extension has thrown. An exception in `resolve` is a problem of the parsed
+// Retries the Ingresses for which the extension has thrown. An exception in `resolve` is a problem of the parsed
 // Ingress, and one in `render` is recorded in its quarantine entry.
 
-import { type Ingress, objectKey } from '@kubewire/kube-model'
+import { objectKey } from '@kubewire/kube-model'
+import { whyResolveThrows } from '../pipeline/extension-stage.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 
 /** Calls the extension again, and marks each Ingress that it now accepts for the next update. False if there is none. */
@@ -14,7 +15,7 @@ export function releaseRecoveredIngresses(pipeline: Pipeline): boolean {
   const problems = outputs.problems.values().filter(({ code, object }) => {
     const ingress = code === 'NGX_EXTENSION' ? view.snapshot().ingresses.get(object.name, object.namespace) : undefined
     if (ingress === undefined || !settings.isSelected(ingress, /* problems */ [])) return false
-    return whyResolveThrows(ingress, pipeline) === undefined
+    return whyResolveThrows(ingress, settings) === undefined
   })
   for (const { object } of problems)
     pipeline.markChanged({ kind: 'ingresses', key: objectKey(object.namespace, object.name) })
@@ -28,9 +29,4 @@ function succeeds(run: () => unknown): boolean {
   } catch {
     return false
   }
-}
-
-function whyResolveThrows(ingress: Ingress, { settings }: Pipeline): string | undefined {
-  const { problems } = settings.ingressReader(ingress, /* skipsRiskChecks */ true)
-  return problems.find(({ code }) => code === 'NGX_EXTENSION')?.message
 }
