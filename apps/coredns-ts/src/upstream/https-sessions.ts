@@ -54,16 +54,19 @@ export class HttpsSessions {
     // An upstream may limit its connections. If it refuses a further one, wait for a stream of the oldest.
     try {
       const response = await this.useConnection(connection, send)
-      const isRefused = connection !== oldest && (response.status === 429 || response.status === 503)
-      if (!isRefused || !this.usable.has(oldest)) return response
-      // The upstream counts requests, so those of any further connection would make it refuse those of the oldest.
-      for (const further of this.usable) if (further !== oldest) this.retire(further)
+      if (connection === oldest || !mayBeRefusal(response) || !this.usable.has(oldest)) return response
     } catch (cause) {
       if (!connection.isRefused || !this.usable.has(oldest)) throw cause
+      oldest.forbidsFurther = true
     }
-    oldest.forbidsFurther = true
     oldest.requestCount++
-    return this.useConnection(oldest, send)
+    const response = await this.useConnection(oldest, send)
+    // A status that the oldest gives too may concern only the query: some upstreams answer 503 for a broken domain.
+    if (connection.isRefused || mayBeRefusal(response) || !this.usable.has(oldest)) return response
+    oldest.forbidsFurther = true
+    // The upstream may count requests, so those of any further connection could make it refuse those of the oldest.
+    for (const further of this.usable) if (further !== oldest) this.retire(further)
+    return response
   }
 
   /** Closes each connection once its requests have ended. */
@@ -159,6 +162,10 @@ export class HttpsSessions {
     this.usable.delete(connection)
     if (connection.requestCount === 0) connection.session.then((session) => session?.close()).catch(() => {})
   }
+}
+
+function mayBeRefusal({ status }: DohResponse): boolean {
+  return status === 429 || status === 503
 }
 
 function openTls(tlsCache: UpstreamTlsCache, upstream: Upstream, options: ExchangeOptions): Promise<TLSSocket> {

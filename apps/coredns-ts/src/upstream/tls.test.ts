@@ -371,8 +371,9 @@ describe('the HTTP/2 connections to an upstream', () => {
     const { held, results } = hold(ask, 2)
     await vi.waitUntil(() => held.length === 2, 20_000)
     const waiting = ask()
-    await vi.waitUntil(() => sockets[1]?.destroyed, 20_000)
+    await vi.waitUntil(() => sessions.length === 2, 20_000)
     for (const response of held) response.end(reply)
+    await vi.waitUntil(() => sockets[1].destroyed, 20_000)
     const burst = await Promise.all([waiting, ...Array.from({ length: 9 }, () => ask())])
     expect([new Set([...(await results), ...burst]), sockets.length]).toEqual([new Set(['reply']), 2])
 
@@ -390,6 +391,21 @@ describe('the HTTP/2 connections to an upstream', () => {
     await Promise.all(Array.from({ length: 9 }, () => ask()))
     const { held } = hold(ask, 2)
     await expect.poll(() => held.length, { timeout: 20_000 }).toBe(2)
+  })
+
+  it.each([429, 503])('still include further ones after a query got %i on the oldest too', async (status) => {
+    const { ask, sockets } = await start(1)
+    await ask()
+    const { held } = hold(ask, 1)
+    await vi.waitUntil(() => held.length === 1, 20_000)
+    const fail = (response) => {
+      response.writeHead(status).end()
+      held.pop()?.end(reply)
+    }
+    expect(await ask(fail)).toBe(`http status ${status}`)
+    const silent = hold(ask, 2)
+    await expect.poll(() => silent.held.length, { timeout: 20_000 }).toBe(2)
+    expect([await ask(), sockets.length]).toEqual(['reply', 3])
   })
 
   it('do not include an idle one that is closing', async () => {
