@@ -64,8 +64,8 @@ export class HttpsSessions {
     // A status that the oldest gives too may concern only the query: some upstreams answer 503 for a broken domain.
     if (connection.isRefused || mayBeRefusal(response) || !this.usable.has(oldest)) return response
     oldest.forbidsFurther = true
-    // The upstream may count requests, so those of any further connection could make it refuse those of the oldest.
-    for (const further of this.usable) if (further !== oldest) this.retire(further)
+    // The upstream may count requests, so those of an untried connection could make it refuse those of the oldest.
+    for (const further of this.usable) if (further === connection || !further.hasAnswered) this.retire(further)
     return response
   }
 

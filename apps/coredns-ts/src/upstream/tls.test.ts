@@ -393,6 +393,29 @@ describe('the HTTP/2 connections to an upstream', () => {
     await expect.poll(() => held.length, { timeout: 20_000 }).toBe(2)
   })
 
+  it.each([429, 503])('keep using two if the upstream answers %i on a third', async (status) => {
+    const { ask, server } = await start(1)
+    const sessions = []
+    server.on('session', (session) => sessions.push(session))
+    await ask()
+    const { held } = hold(ask, 1)
+    await vi.waitUntil(() => held.length === 1, 20_000)
+    await ask()
+    const second = hold(ask, 1)
+    await vi.waitUntil(() => second.held.length === 1, 20_000)
+    const answer = (response) => {
+      if (response.stream.session !== sessions[2]) return response.end(reply)
+      response.writeHead(status).end()
+      held[0].end(reply)
+    }
+    expect(await ask(answer)).toBe('reply')
+    second.held[0].end(reply)
+    await second.results
+    const silent = hold(ask, 1)
+    await vi.waitUntil(() => silent.held.length === 1, 20_000)
+    expect([await ask(undefined, { timeoutMs: 20_000 }), sessions.length]).toEqual(['reply', 3])
+  })
+
   it.each([429, 503])('still include further ones after a query got %i on the oldest too', async (status) => {
     const { ask, sockets } = await start(1)
     await ask()
