@@ -12,6 +12,7 @@ function start() {
     accepted: [],
     isOwner: true,
     isBroken: false,
+    waitMs: 0,
     hasOldWorkers: false,
     desiredStreams: undefined,
   }
@@ -24,7 +25,8 @@ function start() {
       removeKeysExcept: () => {},
       invalidateTableCache: () => {},
     },
-    load: async (text) => {
+    load: async (text, beforeReload) => {
+      if (nginx.pid !== undefined) await beforeReload()
       if (world.isBroken) throw new Error('the port is in use')
       world.calls.push(`load ${text}`)
       Object.assign(nginx, { pid: 7, loadedConfig: text })
@@ -40,6 +42,7 @@ function start() {
       reloadsPerSecond: 0.1,
       desiredStreams: () => world.desiredStreams,
       isOwner: async () => world.isOwner,
+      prepareReload: () => clock.sleep(world.waitMs),
     },
     report: (report) => report.kind === 'accepted' && world.accepted.push(report.streams.text),
   })
@@ -66,6 +69,21 @@ it('writes tables at once while a reload waits for the rate limit, and reports o
   expect([world.calls, world.accepted]).toEqual([['write 1', 'load a', 'write 2', 'write 3'], ['a']])
   await vi.advanceTimersByTimeAsync(10_000)
   expect([world.calls.at(-1), world.accepted]).toEqual(['load c', ['a', 'c']])
+})
+
+it.each([
+  { last: 'a', loads: ['load a', 'load b', 'load a'] },
+  { last: 'b', loads: ['load a', 'load b'] },
+])('ends with $last if that is wanted while the reload from a to b waits for old workers', async ({ last, loads }) => {
+  const { world, sync, want } = start()
+  await want('a', '1')
+  await vi.advanceTimersByTimeAsync(10_000)
+  world.waitMs = 3000
+  await want('b', '2')
+  await want(last, '3')
+  expect([world.calls.at(-1), world.accepted]).toEqual(['write 3', ['a']])
+  await vi.advanceTimersByTimeAsync(20_000)
+  expect([world.calls.filter((call) => call.startsWith('load')), sync.isUpToDate()]).toEqual([loads, true])
 })
 
 it('waits for old workers with enable-serial-reloads', async () => {

@@ -67,9 +67,11 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   // Whether nginx has exited unexpectedly, and has not been started again yet.
   let hasExited = false
   let nextReloadMs = 0
-  // Whether nginx runs this version's nginx.conf, or is stopped and has no streams to serve.
+  let isLoading = false
+  // Whether nginx runs this version's nginx.conf, or is stopped and has no streams to serve. No version matches during
+  // a load, which is about to replace the one that nginx still runs.
   const matchesNginx = ({ text, hasStreams }: WantedStreamConfig): boolean =>
-    nginx.pid === undefined ? !hasStreams : nginx.loadedConfig === text
+    !isLoading && (nginx.pid === undefined ? !hasStreams : nginx.loadedConfig === text)
   const acceptIfMatching = (): void => {
     if (writtenStreams === undefined || writtenStreams === acceptedStreams) return
     if (!matchesNginx(writtenStreams)) return
@@ -97,8 +99,13 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     if (signal.aborted || writtenStreams === undefined || matchesNginx(writtenStreams)) return
     const kind = nginx.pid === undefined ? 'started' : 'reloaded'
     loadedStreams = writtenStreams
-    // Another controller may take over during the wait.
-    await nginx.load(writtenStreams.text, () => parts.prepareReload().then(requireOwnership))
+    isLoading = true
+    try {
+      // Another controller may take over during the wait.
+      await nginx.load(writtenStreams.text, () => parts.prepareReload().then(requireOwnership))
+    } finally {
+      isLoading = false
+    }
     nextReloadMs = clock.nowMs() + 1000 / parts.reloadsPerSecond
     report({ kind })
   }
