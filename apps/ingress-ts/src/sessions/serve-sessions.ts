@@ -51,16 +51,14 @@ export async function serveSessions(
     pids.add(request.pid)
     reporter.recordRequest(request)
     const currentRules = accessRules()
-    // An empty response makes the worker keep its previous decisions and try again.
-    if (currentRules === undefined) return ''
+    const instructions = instructionsFor(request.pid)
+    // Both responses make the worker keep its previous decisions. An order to stop cannot wait for the rules, because
+    // the first sync may be waiting for that worker to exit.
+    if (currentRules === undefined)
+      return instructions.stop ? `${JSON.stringify({ refusals: [], changed: [], stop: true })}\n` : ''
     const endMs = performance.now() + timeSliceMs
     // `outcome.answer` is for the worker. The other fields, such as the newly denied sessions, are for `reporter`.
-    const outcome = reauthorizer.answer(
-      request,
-      instructionsFor(request.pid),
-      currentRules,
-      () => performance.now() < endMs,
-    )
+    const outcome = reauthorizer.answer(request, instructions, currentRules, () => performance.now() < endMs)
     reporter.recordResponse(outcome)
     return `${JSON.stringify(outcome.answer)}\n`
   }

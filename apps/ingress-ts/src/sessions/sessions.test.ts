@@ -55,6 +55,11 @@ it('sends an empty response before the first sync', async () => {
   expect(await ask({ pid: 1, sequence: 1, sessions: [session] })).toBe('')
 })
 
+it('passes on an order to stop before the first sync, and decides on no session', async () => {
+  const { ask } = await start(() => undefined)
+  expect(await ask({ pid: 7, sequence: 1, sessions: [session] })).toBe('{"refusals":[],"changed":[],"stop":true}\n')
+})
+
 it('still responds to a worker while others are silent or send invalid requests', async () => {
   const { ask, path, log } = await start(() => empty)
   const silent = connect(path)
