@@ -261,6 +261,20 @@ it.each([
   expect(mayMatter(side(body), side(body.replace('1', '2')))).toBe(matters)
 })
 
+it.each([
+  ['hostNetwork', true],
+  ['nodeName', false],
+])('an edit of %s in a helper that is first assigned, then printed, may matter: %s', (key, matters) => {
+  const side = (value) => ({
+    text: podWith('  {{- include "outer" . | nindent 2 }}\n'),
+    includes: [
+      { id: '_h.tpl', name: 'outer', text: '{{- $a := include "h" . }}\n{{ include "h" . }}' },
+      { id: '_h.tpl', name: 'h', text: `${key}: ${value}` },
+    ],
+  })
+  expect(mayMatter(side(1), side(2))).toBe(matters)
+})
+
 const usesInImage = '    image: {{ $a }}\n'
 const usesInPort = '    ports:\n    - hostPort: {{ $a }}\n'
 
@@ -273,6 +287,11 @@ it.each([
   ['a helper that decides on the image', podWith(`    {{- if include "h" . }}\n${usesInImage}    {{- end }}\n`), false],
   ['an image after included containers', podWith('  {{- toYaml .a | nindent 2 }}\n  - image: {{ 111 }}\n'), false],
   ['a port after included containers', podWith('  {{- toYaml .a | nindent 2 }}\n  - ports: {{ 111 }}\n'), true],
+  ['a name after included ports', podWith('    ports:\n    {{- toYaml .a | nindent 4 }}\n    - name: a111\n'), true],
+  ['an assignment of several lines', podWith(`    resources:\n{{- $a := max 0\n      111 }}\n${usesInPort}`), true],
+  ['the condition of set', `{{- if 111 }}\n{{- $_ := set $a "b" 1 }}\n{{- end }}\n${podWith(usesInPort)}`, true],
+  ['a helper for the context', `{{- with $a := include "h" . }}\n${podWith(usesInPort)}{{- end }}`, true],
+  ['the context of a ConfigMap', '{{- $a := 111 }}\n{{- range $a }}\nkind: ConfigMap\n{{- end }}', false],
   ['a value below a computed key', podWith('    {{ .a }}:\n      name: 111\n'), true],
   ['a variable for a port', `{{- $a := 111 }}\n${podWith(usesInPort)}`, true],
   ['a variable behind another', `{{- $b := 111 }}\n{{- $a := $b }}\n${podWith(usesInPort)}`, true],

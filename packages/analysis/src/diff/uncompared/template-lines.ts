@@ -11,7 +11,7 @@ const indentCall = /\bn?indent (\d+)/
 const inlineComment = /\{\{-? *\/\*(?:(?!\*\/).)*\*\/ *-?\}\}/g
 const printsNothing = /^\s*(?:#[^{]*|\{\{-? *fail [^{]*\}\} *)?$/
 const assignment = /^ *\{\{-? *(\$\w+) *(:?=)(?:(?!\{\{).)*\}\}[^{]*$/
-const printingAction = /^\{\{(?!.*\}\}:)/
+const printingAction = /^\{\{(?!.*\}\}:).*\}\}/
 const editsArgument = /\b(?:set|unset|merge\w*|mustMerge\w*) /
 
 /** A line with the conditions that it stands under, and the path or variable that it sets. */
@@ -24,6 +24,7 @@ export const templateLinesToReview = (text: string): readonly Line[] => readTemp
 export function assignmentsToReview(documents: readonly string[]): readonly Line[] {
   if (!documents.some((text) => text.includes(':='))) return []
   const templates = documents.map(readTemplate)
+  if (!templates.some(({ isReviewed }) => isReviewed)) return []
   const assignments = templates.flatMap((one) => one.assignments)
   const variablesIn = (value: unknown): readonly string[] => JSON.stringify(value).match(/\$\w+/g) ?? []
   const withSideEffects = assignments.filter(([name, line]) => name === '$_' || editsArgument.test(String(line)))
@@ -34,6 +35,8 @@ export function assignmentsToReview(documents: readonly string[]): readonly Line
 }
 
 interface TemplateParts {
+  /** False for a kind whose content needs no review, such as a Role. */
+  readonly isReviewed: boolean
   readonly lines: Line[]
   readonly assignments: Line[]
   /** The `with` and `range` actions around the whole object. */
@@ -50,15 +53,17 @@ function readTemplate(text: string): TemplateParts {
   const apiVersion = /^apiVersion: *["']?([\w./-]+)/m.exec(text)?.[1] ?? ''
   // Some charts take the kind of a workload from their values.
   const kind = /^kind: *["']?(\w+)/m.exec(text)?.[1] ?? (/^kind:.*^ +containers:/ms.test(text) ? 'Deployment' : '')
-  const parts: TemplateParts = { lines: [], assignments: [], contexts: [] }
+  const isReviewed = needsReview({ apiVersion, kind }, [{ key: anyKey, indent: 0, hasAnchor: false }], anyKey)
+  const parts: TemplateParts = { isReviewed, lines: [], assignments: [], contexts: [] }
   const conditions: Condition[] = []
   let parents: readonly Parent[] = []
   for (const line of text.replaceAll(inlineComment, '').split(/\r?\n/)) {
     if (parents.length === 0 && /^ *\{\{-? *(?:with|range)\b/.test(line)) parts.contexts.push(line)
     if (printsNothing.test(line) || trackCondition(conditions, line.trim(), parents.length > 0)) continue
     const [, variable, operator] = assignment.exec(line) ?? []
-    // A condition around the whole object only turns it on or off. One around `=` also chooses the value.
-    const open = conditions.flatMap((one) => (one.isInsideObject || operator === '=' ? one.text : []))
+    // A condition around the whole object only turns it on or off. One around `=` or `set` also chooses the value.
+    const editsValue = operator === '=' || (operator === ':=' && editsArgument.test(line))
+    const open = conditions.flatMap((one) => (one.isInsideObject || editsValue ? one.text : []))
     if (variable !== undefined) {
       parts.assignments.push([variable, [line.trim(), open]])
       continue
@@ -69,6 +74,9 @@ function readTemplate(text: string): TemplateParts {
     const path = steps.flatMap((one) => (one.key === anyKey ? [] : one.key)).reduce(fieldPath, '')
     if (needsReview({ apiVersion, kind }, steps, value)) parts.lines.push([path, [value, open]])
   }
+  // Only the digest of its helpers follows an action. What they return may reach any field.
+  const digests = parts.contexts.flatMap((line) => /\}\} ([\w-]+)$/.exec(line)?.[1] ?? [])
+  if (isReviewed && digests.length > 0) parts.lines.push(['', digests])
   return parts
 }
 
@@ -77,7 +85,7 @@ function parentsAfterAction(parents: readonly Parent[], indent: number): readonl
   const isList = (key: string): boolean => /^(?:containers|initContainers|volumes|volumeMounts|env|args)$/.test(key)
   return indent === 0
     ? parents
-    : parents.filter((one) => one.indent < indent || (one.indent === indent && isList(one.key)))
+    : parents.filter((one) => one.indent < indent || one.key === 'ports' || (one.indent === indent && isList(one.key)))
 }
 
 function needsReview(type: { apiVersion: string; kind: string }, steps: readonly Parent[], value: string): boolean {
@@ -108,14 +116,17 @@ export interface Helper {
 export function withHelpersInPlace(text: string, helpers: readonly Helper[]): string {
   const unplaced = new Set(helpers)
   const expand = (line: string, seen: Set<Helper>): readonly string[] => {
-    const included = helpers.filter((one) => !seen.has(one) && line.includes(`"${one.name}"`) && seen.add(one))
+    const included = helpers.filter((one) => !seen.has(one) && line.includes(`"${one.name}"`))
     if (/^ *\{\{-? *(?:if|else|with|range|define|\$\w+ *:?=)/.test(line))
       return [included.length === 0 ? line : `${line.trimEnd()} ${digestOfHelpers(included, helpers)}`]
     const { key, indent } = splitLine(line)
     const offset = Number(indentCall.exec(line)?.[1] ?? (key === anyKey ? indent : indent + 2))
     const shift = (one: string): string =>
       ' '.repeat(offset) + one.replace(indentCall, (_, width) => `indent ${Number(width) + offset}`)
-    for (const one of included) unplaced.delete(one)
+    for (const one of included) {
+      seen.add(one)
+      unplaced.delete(one)
+    }
     return [line, ...included.flatMap((one) => one.text.split('\n').flatMap((inner) => expand(shift(inner), seen)))]
   }
   const lines = text.split('\n').flatMap((line) => expand(line, new Set()))
