@@ -215,6 +215,11 @@ describe('a list whose items have fields that are not judged', () => {
   const grpc = { name: 'grpc', port: 90, appProtocol: 'grpc' }
   const withPorts = (...ports) => service('web', { ports })
   const to = (hostname) => ({ filters: [{ type: 'RequestRedirect', requestRedirect: { hostname } }] })
+  const at = (hostname, type, ...values) => ({
+    ...to(hostname),
+    matches: values.map((value) => ({ path: { type, value } })),
+  })
+  const swapped = (a, b) => [withRules(a, b), withRules(b, a)]
   const api = routeRuleTo('web', { path: { type: 'PathPrefix', value: '/api' } })
   const withRules = (...rules) => [...app('web'), gateway('edge'), route('web', rules)]
   const plain = { name: 'a', port: 80, protocol: 'HTTP' }
@@ -225,6 +230,7 @@ describe('a list whose items have fields that are not judged', () => {
     ['ports are reordered', withPorts(http, grpc), withPorts(grpc, http)],
     ['a port is added', withPorts(http), withPorts(grpc, http)],
     ['rules are reordered', withRules(to('a.test'), api), withRules(api, to('a.test'))],
+    ['redirects are reordered', ...swapped(at('a.test', 'Exact', '/a'), at('b.test', 'Exact', '/b'))],
     ['listeners are reordered', withListeners(plain, passthrough), withListeners(passthrough, plain)],
   ])('needs no review if %s', (_, before, after) => {
     expect(reviewOf(before, after)).toBe('')
@@ -233,6 +239,18 @@ describe('a list whose items have fields that are not judged', () => {
   it.each([
     ['ports swap a field', withPorts(http, grpc), withPorts({ ...grpc, port: 80 }, { ...http, port: 90 })],
     ['a new port has a typo', withPorts(http), withPorts(http, { name: 'b', port: 90, targetport: 1 })],
+    [
+      'rules with one common path are swapped',
+      ...swapped(at('a.test', 'Exact', '/a', '/b'), at('b.test', 'Exact', '/a')),
+    ],
+    [
+      'regexes are swapped',
+      ...swapped(at('a.test', 'RegularExpression', '/a.*'), at('b.test', 'RegularExpression', '/.*')),
+    ],
+    [
+      'one of two definitions gets another protocol',
+      ...['grpc', 'http'].map((appProtocol) => [withPorts(http), withPorts(http, { ...grpc, appProtocol })]),
+    ],
     ['another rule comes to win', withRules(to('a.test'), to('b.test')), withRules(to('b.test'), to('a.test'))],
   ])('needs review if %s', (_, before, after) => {
     expect(reviewOf(before, after)).toContain('fields that are not evaluated')

@@ -119,15 +119,23 @@ function withEditedItems(object: KubeObject, definitions: readonly KubeObject[])
   const itemsOf = (one: KubeObject): readonly unknown[] => valuesAt(one, `spec.${key}`)
   const digests = definitions.map((one) => new Set(itemsOf(one).map(digestOf)))
   const isShared = (digest: string): boolean => digests.every((one) => one.has(digest))
-  // Of two rules with the same matches, the first wins.
-  const matchesOf = (item: unknown): string => digestOf(valuesAt(item, 'matches'))
-  const byMatches = groupBy(object.kind?.endsWith('Route') ? itemsOf(object) : [], matchesOf)
-  const hasRival = (item: unknown): boolean => (byMatches.get(matchesOf(item))?.length ?? 0) > 1
-  const edited = itemsOf(object).filter((item) => !isShared(digestOf(item)) || hasRival(item))
+  if (object.kind?.endsWith('Route') && definitions.map(itemsOf).some(mayDependOnOrder)) return object
+  const edited = itemsOf(object).filter((item) => !isShared(digestOf(item)))
   // A port that is only added or removed has no clients whose protocol could change, unless it is the first.
-  const isAddedOrRemoved = key === 'ports' && digests.some((one) => one.size > 0 && [...one].every(isShared))
+  const isAddedOrRemoved =
+    key === 'ports' && digests.length === 2 && digests.some((one) => one.size > 0 && [...one].every(isShared))
   const items = isAddedOrRemoved ? edited.map((item) => Object.assign({}, item, { appProtocol: undefined })) : edited
   return Object.assign({}, object, { spec: { ...spec, [key]: items } })
+}
+
+/** Of two rules that match a request equally well, the first wins. That takes a common path, or a regex. */
+function mayDependOnOrder(rules: readonly unknown[]): boolean {
+  const pathsOf = (rule: unknown): readonly unknown[] => {
+    const matches = valuesAt(rule, 'matches')
+    return matches.length === 0 ? ['/'] : [...new Set(matches.map((one) => valuesAt(one, 'path.value')[0] ?? '/'))]
+  }
+  const paths = rules.flatMap(pathsOf)
+  return new Set(paths).size < paths.length || valuesAt(rules, 'matches.path.type').includes('RegularExpression')
 }
 
 /** Workloads of different kinds have only their Pod template in common. */
