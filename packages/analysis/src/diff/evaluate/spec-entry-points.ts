@@ -6,8 +6,12 @@ import { coveringHostnames, type ResolvedGateway } from '@kubewire/kube-model/ga
 import { classOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import { isCanary } from '@kubewire/nginx-gen/internal'
-import { type IngressPathRule, listIngressPathRules, rankHostMatch } from '../../engine/ingress/ingress-rules.ts'
+import {
+  type IngressPathRule,
+  listIngressPathRules,
+  nginxAnnotationPrefix,
+  rankHostMatch,
+} from '../../engine/ingress/ingress-rules.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { ingressExposure } from './exposure.ts'
@@ -26,8 +30,9 @@ export function createSpecIngressEvaluator(
   assumedServedObjects: ReadonlySet<string>,
 ): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
   const isAssumedServed = (ingress: Ingress): boolean => assumedServedObjects.has(printRef(refOf(ingress, 'Ingress')))
+  // Another controller may serve a canary like any Ingress, so only the usual spelling is trusted.
   const ingresses = [...unsimulatedIngresses(side), ...[...side.snapshot.ingresses].filter(isAssumedServed)].filter(
-    (ingress) => !isCanary(ingress),
+    ({ metadata }) => metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
   )
   const byHost = groupBy(listIngressPathRules(ingresses), ({ host }) => host)
   const entryPointName = ({ ingress }: IngressPathRule): string => {

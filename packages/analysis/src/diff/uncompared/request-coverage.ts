@@ -3,8 +3,7 @@
 
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
-import { isCanary } from '@kubewire/nginx-gen/internal'
-import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
+import { listIngressPathRules, nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { placeholderPattern } from '../../input/repository-files.ts'
@@ -102,7 +101,10 @@ function objectsWithUnreachedRules(
     [...snapshot.ingresses].filter((ingress) => changedObjectsByName.has(nameOf(ingress))),
   )
     // Skip default backends and canaries, because `reachedRuleIds` never lists them as the rule that matched.
-    .filter(({ pathType, ingress }) => pathType !== 'default' && !isCanary(ingress))
+    .filter(
+      ({ pathType, ingress }) =>
+        pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
+    )
     // The entries of `reachedRuleIds` are like `Ingress shop/web /path` and `HTTPRoute shop/web spec.rules[0]`.
     .filter(({ ingress, path }) => !reachedRuleIds.has(`${nameOf(ingress)} ${path || '/'}`))
   const ofRoutes = gatewayRoutesOf(snapshot)

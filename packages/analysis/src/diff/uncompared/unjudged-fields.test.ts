@@ -276,6 +276,14 @@ describe.each(['app', 'app.kubernetes.io/version', 'name'])("a Service's label %
   })
 })
 
+it('evaluates a wider path of another controller, whose Ingress says `canary: "True"`', () => {
+  const site = (path) => [
+    app('web'),
+    ingress('web', [`${path} Prefix web`], { canary: 'True' }, { ingressClassName: 'traefik' }),
+  ]
+  expect(sectionsOf(site('/a'), site('/'))).toContain('exposed')
+})
+
 describe("an Ingress's certificate", () => {
   const certificate = (secretName) => object('cert-manager.io/v1 Certificate', secretName, { secretName })
   const issuer = { 'cert-manager.io/cluster-issuer': 'ca' }
