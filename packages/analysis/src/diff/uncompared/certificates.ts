@@ -26,15 +26,17 @@ export function describeUncertainCertificates(inputs: readonly [Input, Input]): 
   const [before, after] = inputs.map((input) => groupBy(tlsHostsOf(input), ({ key }) => key))
   const served = inputs.map(hostsAndNamesOf)
   const secretOf = ({ namespace, secretName }: TlsHost): string => `${namespace}/${secretName}`
-  const oldSecrets = new Set([...(before?.values() ?? [])].flat().map(secretOf))
+  const allOld = [...(before?.values() ?? [])].flat()
+  const oldSecrets = new Set(allOld.filter(({ isProvided }) => !isProvided).map(secretOf))
+  const oldOwners = new Set(allOld.map(({ owner }) => owner))
   // A host without TLS has no certificate to lose. But where the files provide certificates, a missing one suggests a typo.
-  const hasCertificates = inputs[1].objects.some(
-    (one) => one.kind === 'Certificate' || ('type' in one && one.type === 'kubernetes.io/tls'),
-  )
+  const hasCertificates =
+    allOld.some(({ isProvided }) => isProvided) ||
+    inputs[1].objects.some((one) => one.kind === 'Certificate' || ('type' in one && one.type === 'kubernetes.io/tls'))
   const mayBeTypo = (one: TlsHost): boolean =>
-    hasCertificates && one.secretName !== '' && !oldSecrets.has(secretOf(one))
-  const uncovered = new Set(
-    [...inputs[1].snapshot.ingresses].flatMap(uncoveredHostsOf).flatMap((host) => [host, wildcardOf(host)]),
+    (hasCertificates || oldOwners.has(one.owner)) && one.secretName !== '' && !oldSecrets.has(secretOf(one))
+  const [withoutEntry, withoutSecret] = [false, true].map(
+    (needsSecret) => new Set([...inputs[1].snapshot.ingresses].flatMap((one) => uncoveredNamesOf(one, needsSecret))),
   )
   const names = [...new Set([...(before?.keys() ?? []), ...(after?.keys() ?? [])])].flatMap((key) => {
     const [oldHosts, newHosts] = [before?.get(key) ?? [], after?.get(key) ?? []]
@@ -42,7 +44,8 @@ export function describeUncertainCertificates(inputs: readonly [Input, Input]): 
       !one.isProvided &&
       (oldHosts.length > 0 || mayBeTypo(one)) &&
       !oldHosts.some((old) => !old.isProvided && old.secretName === one.secretName)
-    const mayBeRequested = ({ host, hasOtherNames }: TlsHost): boolean => hasOtherNames || uncovered.has(host)
+    const mayBeRequested = ({ host, owner, secretName, hasOtherNames }: TlsHost): boolean =>
+      hasOtherNames || [host, owner].some((name) => (secretName === '' ? withoutEntry : withoutSecret)?.has(name))
     const [affected, field] =
       newHosts.length > 0 ? [newHosts.filter(isNewNeed), 'secretName'] : [oldHosts.filter(mayBeRequested), 'hosts']
     // A host that comes or goes is reported as exposed or cut. A wildcard, which no rule has, goes with its Ingress.
@@ -82,9 +85,15 @@ const covers = (hosts: readonly string[], host: string): boolean =>
 
 const ruleHostsOf = ({ spec }: Ingress): readonly string[] => (spec?.rules ?? [{}]).map(({ host = '' }) => host)
 
-/** Returns the hosts of the rules that the Ingress's own TLS entries do not cover. */
-function uncoveredHostsOf(ingress: Ingress): readonly string[] {
-  return ruleHostsOf(ingress).filter((host) => !ingress.spec?.tls?.some(({ hosts = [] }) => covers(hosts, host)))
+/**
+ * Returns the hosts of the rules that the Ingress's own TLS entries do not cover, and their wildcards. If there are any,
+ * it adds the Ingress's name, since a certificate may have more names than its entry lists.
+ */
+function uncoveredNamesOf(ingress: Ingress, needsSecret: boolean): readonly string[] {
+  const entries = (ingress.spec?.tls ?? []).filter(({ secretName }) => secretName || !needsSecret)
+  return ruleHostsOf(ingress)
+    .filter((host) => !entries.some(({ hosts = [] }) => covers(hosts, host)))
+    .flatMap((host) => [host, wildcardOf(host), printRef(refOf(ingress, 'Ingress'))])
 }
 
 function hasOtherNames(ingress: Ingress): boolean {

@@ -308,6 +308,18 @@ describe("an Ingress's certificate", () => {
     ['the Certificate is deleted', [certificate('site'), site('site')], site('site'), 'secretName'],
     ['the name is removed', [certificate('site'), site('site')], [certificate('site'), site(undefined)], 'secretName'],
     ['TLS is added with a typo in the name', withoutTls, [certificate('site'), site('stie')], 'secretName'],
+    [
+      'TLS is added without the issuer that others have',
+      ...[undefined, [{ secretName: 'blog' }]].map((tls) => [site('site', { annotations: issuer }), blog(tls)]),
+      'secretName',
+    ],
+    ['an entry for another name is removed', site('site', { hosts: ['test'] }), withoutTls, 'hosts'],
+    ['its host is corrected, but the name gets a typo', site('site', { hosts: ['test'] }), site('stie'), 'secretName'],
+    [
+      'a wildcard no longer covers an Ingress without a Secret',
+      ...['*.test', 'shop.test'].map((host) => [site('site', { hosts: [host] }), blog([{ hosts: ['blog.test'] }])]),
+      'hosts',
+    ],
     ['a wildcard no longer covers an alias', ...['*.test', 'shop.test'].map(withAlias), 'hosts'],
     [
       'the host of another Ingress is removed',
@@ -336,6 +348,7 @@ describe("an Ingress's certificate", () => {
     ],
     ['a wildcard replaces the host', site('site'), site('site', { hosts: ['*.test'] })],
     ['the host replaces a wildcard', site('site', { hosts: ['*.test'] }), site('site')],
+    ['it does so for the default certificate', site(undefined, { hosts: ['*.test'] }), site(undefined)],
     ['a typo in the host is corrected', site('site', { hosts: ['shpo.test'] }), site('site')],
     ['TLS is added with the default certificate', withoutTls, site(undefined)],
     ['the Ingress is renamed', site('site', { hosts: ['*.test'] }), site('site', { hosts: ['*.test'], name: 'shop' })],
