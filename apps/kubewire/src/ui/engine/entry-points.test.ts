@@ -229,3 +229,10 @@ it.each(['/$metadata', '/a+b'])('takes the exact path %s of a route literally', 
     `reaches shop.test${value}`,
   ])
 })
+
+it.each(['a&b', 'c++', '#1', 'plain'])('sends the query value %s of a route encoded', async (value) => {
+  const rule = `matches: [{queryParams: [{name: q, value: '${value}'}]}], ${toWeb}`
+  expect(await entriesOf(engineOf(app('web') + gateway(80) + route('web', rule)))).toEqual([
+    `reaches shop.test/?q=${encodeURIComponent(value)}`,
+  ])
+})
