@@ -236,3 +236,26 @@ it.each(['a&b', 'c++', '#1', 'plain'])('sends the query value %s of a route enco
     `reaches shop.test/?q=${encodeURIComponent(value)}`,
   ])
 })
+
+describe('a rule whose Service lacks the port', () => {
+  const otherPort = app('web', 'ports: [{port: 81}]')
+
+  it.each([
+    ['/*', 'ImplementationSpecific', 'fails'],
+    ['/api/*', 'ImplementationSpecific', 'fails'],
+    ['/(en|de)/shop', 'Prefix', 'fails'],
+    ['/c+', 'Prefix', 'unknown'],
+  ])("with another controller's path %s of the type %s is marked as %s", async (path, type, verdict) => {
+    const other = ingress('web', path).replace('Name: nginx', 'Name: alb').replace('ImplementationSpecific', type)
+    expect(await entriesOf(engineOf(otherPort + other))).toEqual([`${verdict} shop.test${path}`])
+  })
+
+  it.each([
+    [`path: {type: RegularExpression, value: '(?i)/api.*'}`, 'fails'],
+    [`headers: [{name: team, type: RegularExpression, value: '(?i)blue'}]`, 'fails'],
+    [`path: {type: RegularExpression, value: '(?i)/(?=.*admin)[a-z]+'}`, 'unknown'],
+  ])('with the match %s is marked as %s', async (match, verdict) => {
+    const [entry] = await entriesOf(engineOf(otherPort + gateway(80) + route('web', `matches: [{${match}}], ${toWeb}`)))
+    expect(entry.split(' ')[0]).toBe(verdict)
+  })
+})

@@ -139,7 +139,9 @@ function ingressEntryPoint({ ingress, host, path, isRegex, isCanary }: ServedPat
     // The path of a default backend is only a label.
     const rulePath = path.startsWith('/') || isRegex ? path : '/'
     const url = sampleUrl(scheme, host, rulePath)
-    const isGuess = !matchesRule(url, host, rulePath, isRegex ? `^${path}` : undefined)
+    // Only nginx sets `isRegex`. To other controllers, `*` or `(` marks a pattern, as in `/api/*`.
+    const isPattern = isRegex ?? /[*(]/.test(rulePath)
+    const isGuess = !matchesRule(url, host, rulePath, isPattern ? `^${path}` : undefined)
     return { url, headers: isCanary ? canaryHeaders(ingress) : [], host, path, isCanary, ...(isGuess && { isGuess }) }
   }
   const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
@@ -189,11 +191,17 @@ function routeEntryPoint(rule: ServedRule, absentGateways?: ReadonlySet<string>)
   const url = to + query
   const path = match.path || '/'
   const isSampled = ({ type, value }: (typeof match.headers)[number]): boolean =>
-    type !== 'RegularExpression' || matchesSample(`^(?:${value})$`, regexExample(value))
-  const pattern = match.pathType === 'RegularExpression' ? `^(?:${path})$` : undefined
+    type !== 'RegularExpression' || matchesSample(anchored(value), regexExample(value))
+  const pattern = match.pathType === 'RegularExpression' ? anchored(path) : undefined
   const isGuess = !matchesRule(url, host, path, pattern) || ![...match.headers, ...match.queryParams].every(isSampled)
   const label = `${port === undefined ? '' : `:${port}`}${path}${query}`
   return { url, method, headers, host, path: label, isCanary: false, ...(isGuess && { isGuess }) }
+}
+
+/** A leading `(?i)` stays in front, because `matchesSample` understands it only there. */
+function anchored(pattern: string): string {
+  const flag = pattern.startsWith('(?i)') ? '(?i)' : ''
+  return `${flag}^(?:${pattern.slice(flag.length)})$`
 }
 
 function printQuery(matches: ServedRule['match']['queryParams']): string {
