@@ -9,6 +9,10 @@ describe('a member of a headless Service', () => {
     service('db', { clusterIP: 'None', selector: undefined, ports }),
     endpointSlice('db', [member('db-1', 1, isFirstReady), member('db-2', 2, false)], { ports }),
   ]
+  const withoutAddress = [
+    service('db', { clusterIP: 'None', selector: undefined, ports }),
+    endpointSlice('db', [{ addresses: ['db.example.org'], hostname: 'db-1' }], { ports, addressType: 'FQDN' }),
+  ]
   const withSelector = [
     service('db', { clusterIP: 'None', ports }),
     ...[1, 2].map((at) =>
@@ -21,6 +25,8 @@ describe('a member of a headless Service', () => {
     ['db-9', withoutSelector(true), /^fails: .* no endpoint .* has the hostname db-9/, 'endpoints'],
     ['db-2', withoutSelector(false), /^fails: .* has no ready endpoint/, 'spec.selector'],
     ['db-1', withoutSelector(true), /^reaches: /, undefined],
+    ['db-1', withoutAddress, /^fails: .* DNS gives no address/, ''],
+    ['db-9', withoutAddress, /^fails: .* no endpoint .* has the hostname db-9/, 'endpoints'],
     ['db-2', withSelector, /^fails: .* db-2 is not ready/, 'status'],
     [
       'db-3',

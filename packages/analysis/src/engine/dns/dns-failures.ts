@@ -144,6 +144,7 @@ function explainMissingMember(context: ExplainContext, name: string, service: Se
     })
   if (readyPods.length > 0) return unknownHostnameHop(name, object, readyPods)
   const names = readyEndpoints(slices).flatMap((one) => one.hostname ?? [])
+  if (names.some((one) => one === hostname)) return explainNoReadyEndpoint(context, service)
   return failingHop('dns', {
     what: `no endpoint of the headless ${printRef(object)} has the hostname ${hostname}`,
     object: refOf(slices[0] ?? {}, 'EndpointSlice'),
