@@ -58,6 +58,19 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
       await expect.poll(async () => Math.abs((await link.boundingBox())?.y - 400)).toBeLessThan(450)
     })
 
+    test('keeps its position while the server does not answer', async () => {
+      const { page } = await open('#map', {
+        'all.yaml': Array.from({ length: 40 }, (_, at) => app(`s-${at}`)).join(''),
+      })
+      await page.getByRole('button', { name: 'Show Service shop/s-0' }).waitFor()
+      await page.evaluate('scrollTo(0, 1000)')
+      await page.route('**/generation?*', (route) => route.abort())
+      await page.locator('main').waitFor({ state: 'hidden' })
+      await page.unrouteAll()
+      await page.locator('main').waitFor()
+      await expect.poll(() => page.evaluate('scrollY')).toBeGreaterThan(500)
+    })
+
     test('lists the open node port of a restricted load balancer, and finds it by its number', async () => {
       const { page } = await open('#map')
       expect(await marksOf('partner')).toEqual(['◐load balancer → 80source ranges', '✓node port 30083 → 80'])

@@ -82,7 +82,7 @@ void pollForChanges(
 )
 
 function emit(event: PageEvent): void {
-  const previousView = state.view
+  const previousView = visibleView(state)
   const update = applyPageEvent(state, event)
   state = update.state
   if (!isDrawScheduled) {
@@ -91,9 +91,14 @@ function emit(event: PageEvent): void {
     requestAnimationFrame(draw)
   }
   for (const effect of update.effects) runEffect(effect)
-  if (previousView === state.view) return
+  const view = visibleView(state)
+  if (previousView === view) return
   if (previousView === 'map') mapScrollY = window.scrollY
-  pendingScrollY = state.view === 'map' ? mapScrollY : 0
+  pendingScrollY = view === 'map' ? mapScrollY : 0
+}
+
+function visibleView({ view, loadError }: PageState): PageState['view'] | undefined {
+  return loadError === undefined ? view : undefined
 }
 
 /** Runs an effect. `go` records the state in the URL fragment. The others are requests to the worker. */
