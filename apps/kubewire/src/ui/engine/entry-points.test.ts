@@ -259,3 +259,11 @@ describe('a rule whose Service lacks the port', () => {
     expect(entry.split(' ')[0]).toBe(verdict)
   })
 })
+
+it.each([
+  ['shop.1st', 'reaches'],
+  ['shop.1', 'unknown'],
+])('gives the host %s of a route the verdict %s', async (host, verdict) => {
+  const objects = app('web') + gateway(80) + route('web', toWeb).replace('shop.test', host)
+  expect(await entriesOf(engineOf(objects))).toEqual([`${verdict} ${host}/`])
+})

@@ -184,17 +184,13 @@ function routeEntryPoint(rule: ServedRule, absentGateways?: ReadonlySet<string>)
   // The listeners of a Gateway that is not in the input have made-up ports below 80.
   const isMadeUp = listenerPort < 80 && absentGateways?.has(keyOf({ metadata: listener.ref }))
   const port = isMadeUp || listenerPort === (protocol === 'HTTPS' ? 443 : 80) ? undefined : listenerPort
-  // `sampleRequestFor` does not escape a query's `&`, `+` or `#`.
-  const withoutQuery = { ...rule, match: { ...match, queryParams: [] } }
-  const { to, method, headers = [] } = sampleRequestFor(withoutQuery, { protocol, port })
-  const query = printQuery(match.queryParams)
-  const url = to + query
+  const { to: url, method, headers = [] } = sampleRequestFor(rule, { protocol, port })
   const path = match.path || '/'
   const isSampled = ({ type, value }: (typeof match.headers)[number]): boolean =>
     type !== 'RegularExpression' || matchesSample(anchored(value), regexExample(value))
   const pattern = match.pathType === 'RegularExpression' ? anchored(path) : undefined
   const isGuess = !matchesRule(url, host, path, pattern) || ![...match.headers, ...match.queryParams].every(isSampled)
-  const label = `${port === undefined ? '' : `:${port}`}${path}${query}`
+  const label = `${port === undefined ? '' : `:${port}`}${path}${/\?.*/.exec(url)?.[0] ?? ''}`
   return { url, method, headers, host, path: label, isCanary: false, ...(isGuess && { isGuess }) }
 }
 
@@ -202,13 +198,6 @@ function routeEntryPoint(rule: ServedRule, absentGateways?: ReadonlySet<string>)
 function anchored(pattern: string): string {
   const flag = pattern.startsWith('(?i)') ? '(?i)' : ''
   return `${flag}^(?:${pattern.slice(flag.length)})$`
-}
-
-function printQuery(matches: ServedRule['match']['queryParams']): string {
-  const query = new URLSearchParams()
-  for (const { name, type, value } of matches)
-    query.append(name, type === 'RegularExpression' ? regexExample(value) : value)
-  return matches.length === 0 ? '' : `?${query}`
 }
 
 function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream): MapEntryPoint {

@@ -84,7 +84,9 @@ export function sampleUrl(scheme: string, host: string, path: string, port?: num
  */
 export function sampleHost(host: string): string {
   const name = host.replace(/^\*\./, 'any.')
-  return name.length < 254 && /^(?:[\w-]{1,63}\.)*[a-z][\w-]{0,62}$/.test(name) ? name : 'any.invalid'
+  // In a URL, a last label that is a number makes the host an IPv4 address.
+  const isValid = /^(?:[\w-]{1,63}\.)*(?!\d+$|0x[\da-f]*$)[a-z\d][\w-]{0,62}$/.test(name)
+  return name.length < 254 && isValid ? name : 'any.invalid'
 }
 
 function ingressPublications(ingress: Ingress): readonly Publication[] {
@@ -189,7 +191,9 @@ export function sampleRequestFor({ hostname, match }: ServedRule, listener: List
     matches.map(
       ({ name, value, type }) => `${name}${separator}${type === 'RegularExpression' ? regexExample(value) : value}`,
     )
-  const query = printPairs(match.queryParams, '=').join('&').replaceAll(/\s/g, encodeURIComponent)
+  const query = printPairs(match.queryParams, '=')
+    .map((pair) => pair.replaceAll(/[\s&+#%]/g, encodeURIComponent))
+    .join('&')
   // `pathSuffix` is `/Method` for a gRPC match on a method of any service.
   const path = match.pathSuffix ? `/any${match.pathSuffix}` : match.path
   const scheme = listener.protocol === 'HTTPS' ? 'https' : 'http'
