@@ -29,11 +29,15 @@ const clusterWord = new RegExp(
   `^(?:cluster|k8s|k3s|k3d|kind|minikube|eks|gke|aks|aws|gcp|azure|onprem|dc|region|zone|(?:${direction})?(?:${region})|${direction}|hub|spoke|mgmt|management|workload|primary|secondary|dr|blue|green)\\d*$`,
 )
 
-/** True for `cluster-a`, `eu-west-1`, `prod-eks` and `prod-a`, but not for `cluster-issuer` or `redis-cluster`. */
-export function isClusterName(name: string): boolean {
+/**
+ * True for `cluster-a`, `eu-west-1`, `prod-eks` and `prod-a`, but not for `cluster-issuer` or `redis-cluster`.
+ *
+ * @param stage - that of its path: in `demo-a/prod`, `demo-a` is an application
+ */
+export function isClusterName(name: string, stage: string | undefined): boolean {
   const words = name.toLowerCase().split(/[-_.]/)
   const isSuffix = (word: string): boolean => /^\d*[a-z]?$/.test(word) || isStageName(word)
-  const hasSuffixedStage = words.length > 1 && isStageName(words[0] ?? '')
+  const hasSuffixedStage = words.length > 1 && isStageName(words[0] ?? '') && name.startsWith(stage ?? '')
   return (
     (hasSuffixedStage || words.some((word) => clusterWord.test(word))) &&
     words.every((word) => clusterWord.test(word) || isSuffix(word))

@@ -35,6 +35,7 @@ describe.runIf(hasRenderers)('overlays', () => {
     { home: 'a/home aws/home' },
     { prod: 'k8s/a-prod k8s/b-prod', 'a-dev': 'k8s/a-dev' },
     { prod: 'k8s/prod-db k8s/prod-web' },
+    { prod: 'db/prod demo-a/prod perf-test/prod' },
     { 'cluster-a': 'x/cluster-a y/cluster-a', 'cluster-b': 'x/cluster-b y/cluster-b' },
   ])('are joined by stage as %j', (expected) => {
     expect(propose(overlays(Object.values(expected).join(' ')))).toEqual(expected)
@@ -52,6 +53,7 @@ describe.runIf(hasRenderers)('overlays', () => {
     'non-prod/app pre-prod/app',
     'web/prod-a web/prod-b',
     'int/app perf/app',
+    'test-a/app test-b/app',
   ])('%s stay apart', (paths) => {
     expect(Object.values(propose(overlays(paths))).sort()).toEqual(paths.split(' '))
   })
@@ -70,6 +72,24 @@ describe.runIf(hasRenderers)('overlays', () => {
       ...overlay('prod/rome/web', ingressIn('rome', 'example.org')),
     }
     expect(Object.values(propose(files))).toEqual(['prod/oslo/db prod/oslo/web', 'prod/rome/db prod/rome/web'])
+  })
+
+  it('are joined despite two copies of an Ingress beside another application', () => {
+    const files = {
+      ...overlay('db/prod'),
+      ...overlay('next/prod', ingressIn('next', 'example.org')),
+      ...overlay('web/prod', ingressIn('web', 'example.org')),
+    }
+    expect(propose(files)).toEqual({ prod: 'db/prod next/prod web/prod' })
+  })
+
+  it('are joined despite copies of an Ingress in another stage', () => {
+    const files = {
+      ...overlays('a/prod b/prod'),
+      ...overlay('a/local', ingressIn('a', 'localhost')),
+      ...overlay('b/local', ingressIn('b', 'localhost')),
+    }
+    expect(Object.values(propose(files))).toContain('a/prod b/prod')
   })
 
   it.each([

@@ -39,35 +39,33 @@ function findOverlaysOfStages(applications: readonly Application[]): readonly (r
         if ((stage === undefined && !sharesLastSegment) || collectionName.test(segments[index - 1] ?? '')) return []
         // `prod` beside `prod-dr` names a stage, not an application.
         if (name === stage) return []
-        const directory = segments.slice(0, index + 1).join('/')
-        return { application, name, directory, key: JSON.stringify([segments.with(index, ''), stage]) }
+        const place = JSON.stringify([segments.slice(0, index + 1), stage])
+        return { application, name, stage, place, key: JSON.stringify([segments.with(index, ''), stage]) }
       })
     })
   const groups = [...groupBy(variants, ({ key }) => key).values()]
-  const alternatives = new Set(groups.flatMap(findCopies).map(({ directory }) => directory))
+  const alternatives = new Set(groups.filter(areCopies).flatMap((siblings) => siblings.map(({ place }) => place)))
   return groups.map((siblings) => {
     // A single name such as `aws` or `cluster` is that of an application.
-    const clusters = siblings.filter(({ name }) => isClusterName(name))
+    const clusters = siblings.filter(({ name, stage }) => isClusterName(name, stage))
     return siblings
-      .filter((one) => !alternatives.has(one.directory) && (clusters.length < 2 || !clusters.includes(one)))
+      .filter((one) => !alternatives.has(one.place) && (clusters.length < 2 || !clusters.includes(one)))
       .map((one) => one.application)
   })
 }
 
-/** Returns the siblings that have one Ingress or route under different names or namespaces, as for two sites. */
-function findCopies<Sibling extends { readonly application: Application }>(
-  siblings: readonly Sibling[],
-): readonly Sibling[] {
+/** Reports whether each sibling has another's Ingress or route under a different name or namespace, as two sites do. */
+function areCopies(siblings: readonly { readonly application: Application }[]): boolean {
   const routes = siblings.flatMap((sibling) =>
     sibling.application.objects.filter(servesOwnHost).map((object) => ({ sibling, object })),
   )
-  return [...groupBy(routes, ({ object }) => JSON.stringify(valuesAt(object, 'spec'))).values()].flatMap((equal) =>
-    equal.flatMap(({ sibling, object }) =>
-      equal.some((other) => other.sibling !== sibling && printObjectRef(other.object) !== printObjectRef(object))
-        ? [sibling]
-        : [],
-    ),
+  const copies = [...groupBy(routes, ({ object }) => JSON.stringify(valuesAt(object, 'spec'))).values()].flatMap(
+    (equal) =>
+      equal.filter(({ sibling, object }) =>
+        equal.some((other) => other.sibling !== sibling && printObjectRef(other.object) !== printObjectRef(object)),
+      ),
   )
+  return new Set(copies.map(({ sibling }) => sibling)).size === siblings.length
 }
 
 /** A canary, a redirect or a rule without a host may be equal in two applications of one cluster. */
