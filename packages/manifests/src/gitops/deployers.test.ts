@@ -64,6 +64,8 @@ describe('a hook', () => {
   it.each([
     ['of the same phase', argoHook('PreSync'), 'reaches'],
     ['of another phase', argoHook('PostSync'), 'fails'],
+    ['of an earlier wave', { ...argoHook('PreSync'), 'argocd.argoproj.io/sync-wave': '-1' }, 'fails'],
+    ['of a later wave', { ...argoHook('PreSync'), 'argocd.argoproj.io/sync-wave': '1' }, 'reaches'],
     ['that is no hook', {}, 'fails'],
   ])('that is a NetworkPolicy admits only Jobs that run beside it: a Job %s', async (_, annotations, verdict) => {
     const policy = (name, ingress, own = {}) => ({
