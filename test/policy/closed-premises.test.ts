@@ -422,6 +422,8 @@ describe('the values of a release', () => {
     ['a variable in it', [limited({ 'whitelist-source-range': variable('LAN') }), site({}, 'internal')], /private: /],
     ['the policy Cluster', [limited({}, {}), site({}, 'internal')], /private: /],
     ['a trusted header', [limited({ 'enable-real-ip': 'true' }), site({}, 'internal')], /private: /],
+    ['a snippet', [limited({ 'http-snippet': 'set_real_ip_from 0.0.0.0/0;' }), site({}, 'internal')], /private: /],
+    ['snippets allowed', [limited({ 'allow-snippet-annotations': 'true' }), site({}, 'internal')], holds],
     ["an Ingress's own list", [limited({}), site({ 'allowlist-source-range': '0.0.0.0/0' }, 'internal')], /private: /],
   ])('confirm a private name by a global allow list, with %s', async (_, objects, expected) => {
     expect(await isolation(objects)).toMatch(expected)

@@ -159,6 +159,8 @@ export interface UnrenderedController {
   readonly config: { readonly [key: string]: string }
   /** The ranges of `whitelist-source-range` in its ConfigMap. */
   readonly allowList: readonly string[]
+  /** True if a snippet, a template or another ConfigMap may change what the keys of its ConfigMap do. */
+  readonly isCustomized: boolean
   readonly services: readonly Service[]
 }
 

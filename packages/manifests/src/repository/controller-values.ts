@@ -68,6 +68,10 @@ export function readControllerValues(
     flags: flagsOf(controller, namespace),
     config: textsOf(controller['config'], addressKeys),
     allowList: (textOf(fieldsOf(controller['config'])['whitelist-source-range']) ?? '').split(/[\s,]+/).filter(Boolean),
+    isCustomized:
+      Object.entries(textsOf(controller['config'])).some(([key, text]) => key.endsWith('snippet') && text !== '') ||
+      !isEmpty(fieldsOf(controller['customTemplate'])['configMapName']) ||
+      'configmap' in fieldsOf(controller['extraArgs']),
     services: servicesOf(chart, fieldsOf(controller['service']), name, namespace),
   }
 }

@@ -103,6 +103,7 @@ function allowListScope(
   const keys = ingresses.flatMap(({ metadata }) => Object.keys(metadata?.annotations ?? {}))
   const isCertain =
     gateway === undefined &&
+    !installation.release?.isCustomized &&
     parseRanges(ranges).length === ranges.length &&
     header === undefined &&
     (usesProxyProtocol || snatCause === undefined) &&
