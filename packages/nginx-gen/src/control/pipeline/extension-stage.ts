@@ -48,8 +48,9 @@ export function addExtensionStage(
       loss.protectionScopes.some((scope) => scope !== 'location' || loss === first),
     )
     if (guards.length === 0) return
+    // A canary gets requests only through its main Ingress.
     const servedHosts = new Set(
-      versions.entries().flatMap(([key, { parsed }]) => (dropped.get(key) === undefined ? parsed.hosts : [])),
+      versions.entries().flatMap(([key, { parsed }]) => (parsed.isCanary || dropped.get(key) ? [] : parsed.hosts)),
     )
     const guard = guards.find(({ hosts }) => hosts.some((host) => servedHosts.has(host)))
     if (guard !== undefined)

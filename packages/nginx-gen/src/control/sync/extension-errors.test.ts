@@ -139,6 +139,7 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
 
   it.each([
     { scope: 'ingress', other: sibling, isReady: false },
+    { scope: 'ingress', other: simpleIngress('b', { canary: 'true' }, { host: 'a.example.org' }), isReady: true },
     { scope: 'ingress', other: site('b'), isReady: true },
     { scope: 'location', other: sibling, isReady: true },
   ])('starts without a protection of the scope $scope: $isReady', async ({ scope, other, isReady }) => {
