@@ -33,6 +33,8 @@ export function addExtensionStage(
     const { extension, configMapData } = parts.settings()
     const { lastGood } = quarantine
     const isStarting = lastGood.extension === undefined
+    // An nginx that runs without an extension has none of its protections to lose.
+    if (isStarting && lastGood.ingresses.size > 0) return
     const losses = dropped
       .values()
       .filter(({ key }) => isStarting || outputs.servedIngresses.committed(key)?.isDenied === false)

@@ -137,6 +137,13 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     expect(versions(world)).toEqual({ a: 'closed', b: 'closed' })
   })
 
+  it('is applied in a Pod that has run without an extension', async () => {
+    const world = await start(undefined, [site('a', bad), sibling, site('c', good)])
+    const extension = docsExtension(step, { protective: true, scope: 'ingress' })
+    await install(world, extension)
+    expect([versions(world), world.pipeline.extension]).toEqual([{ a: 'closed', b: 'wanted', c: 'wanted' }, extension])
+  })
+
   it.each([
     { scope: 'ingress', other: sibling, isReady: false },
     { scope: 'ingress', other: simpleIngress('b', { canary: 'true' }, { host: 'a.example.org' }), isReady: true },
