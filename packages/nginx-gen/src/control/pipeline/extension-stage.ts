@@ -29,6 +29,11 @@ export function addExtensionStage(
 ): (inCluster: Ingress) => void {
   const { graph, outputs, quarantine } = parts
   const dropped = graph.table<DroppedIngress>({ onChange: () => stage.dirtyKeys.add('') })
+  // The extension may throw only for a while, so the next attempt reads the dropped Ingresses again.
+  const fail = (message: string): never => {
+    graph.invalidate('dropped-ingresses')
+    throw new Error(message)
+  }
   const stage = graph.stage('extension-errors', () => {
     const { extension, configMapData } = parts.settings()
     const { lastGood } = quarantine
@@ -43,7 +48,7 @@ export function addExtensionStage(
     // A new extension or ConfigMap that breaks several served Ingresses is more likely at fault than they are.
     const [first, second] = losses.filter(({ isLastGoodBroken }) => isReconfigured && isLastGoodBroken)
     if (first !== undefined && second !== undefined)
-      throw new Error(`the Ingress ${first.key} and other served ones would be rejected: ${first.message}`)
+      fail(`the Ingress ${first.key} and other served ones would be rejected: ${first.message}`)
     // A protective annotation can apply to whole hosts (`inServer`), whereas a closed version closes only its paths.
     // The scope `location` is trusted where a tenant could otherwise block all updates.
     const guards = losses.filter((loss) =>
@@ -56,11 +61,13 @@ export function addExtensionStage(
     )
     const guard = guards.find(({ hosts }) => hosts.some((host) => servedHosts.has(host)))
     if (guard !== undefined)
-      throw new Error(`the Ingress ${guard.key} would be rejected, and may protect a shared host: ${guard.message}`)
+      fail(`the Ingress ${guard.key} would be rejected, and may protect a shared host: ${guard.message}`)
   })
   return (inCluster) => {
     const entry = parts.settings().extension && findExtensionError(inCluster, parts)
-    if (entry !== undefined) dropped.put(entry.key, entry)
+    if (entry === undefined) return
+    graph.recordRead('dropped-ingresses')
+    dropped.put(entry.key, entry)
   }
 }
 

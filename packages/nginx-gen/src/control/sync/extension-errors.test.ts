@@ -137,6 +137,19 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     expect(versions(world)).toEqual({ a: 'closed', b: 'closed' })
   })
 
+  it.each([true, false])('resumes updates if it accepts the last good versions again: %s', async (recovers) => {
+    let isBroken = false
+    const toHost = (text) => new URL(isBroken ? bad : text).host
+    const world = await start(docsExtension(step, { toHost }), [site('a', good), site('b', good)])
+    await world.put(site('a', bad), site('b', bad)).runUntilIdle()
+    isBroken = true
+    await world.put(settingsConfigMap(failing)).run(20)
+    isBroken = !recovers
+    world.synchronizer.tick()
+    await world.run(20)
+    expect(world.reports.at(-1).kind).toBe(recovers ? 'accepted' : 'failed')
+  })
+
   it('is applied in a Pod that has run without an extension', async () => {
     const world = await start(undefined, [site('a', bad), sibling, site('c', good)])
     const extension = docsExtension(step, { protective: true, scope: 'ingress' })
