@@ -231,6 +231,11 @@ describe('a list whose items have fields that are not judged', () => {
     ['a port is added', withPorts(http), withPorts(grpc, http)],
     ['rules are reordered', withRules(to('a.test'), api), withRules(api, to('a.test'))],
     ['redirects are reordered', ...swapped(at('a.test', 'Exact', '/a'), at('b.test', 'Exact', '/b'))],
+    [
+      'a redirect moves past two rules with a common path',
+      withRules(to('a.test'), api, api),
+      withRules(api, api, to('a.test')),
+    ],
     ['listeners are reordered', withListeners(plain, passthrough), withListeners(passthrough, plain)],
   ])('needs no review if %s', (_, before, after) => {
     expect(reviewOf(before, after)).toBe('')

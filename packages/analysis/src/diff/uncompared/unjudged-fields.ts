@@ -119,8 +119,8 @@ function withEditedItems(object: KubeObject, definitions: readonly KubeObject[])
   const itemsOf = (one: KubeObject): readonly unknown[] => valuesAt(one, `spec.${key}`)
   const digests = definitions.map((one) => new Set(itemsOf(one).map(digestOf)))
   const isShared = (digest: string): boolean => digests.every((one) => one.has(digest))
-  if (object.kind?.endsWith('Route') && definitions.map(itemsOf).some(mayDependOnOrder)) return object
-  const edited = itemsOf(object).filter((item) => !isShared(digestOf(item)))
+  const rivals = new Set(object.kind?.endsWith('Route') ? definitions.map(itemsOf).flatMap(rivalsOf).map(digestOf) : [])
+  const edited = itemsOf(object).filter((item) => !isShared(digestOf(item)) || rivals.has(digestOf(item)))
   // A port that is only added or removed has no clients whose protocol could change, unless it is the first.
   const isAddedOrRemoved =
     key === 'ports' && digests.length === 2 && digests.some((one) => one.size > 0 && [...one].every(isShared))
@@ -129,13 +129,14 @@ function withEditedItems(object: KubeObject, definitions: readonly KubeObject[])
 }
 
 /** Of two rules that match a request equally well, the first wins. That takes a common path, or a regex. */
-function mayDependOnOrder(rules: readonly unknown[]): boolean {
+function rivalsOf(rules: readonly unknown[]): readonly unknown[] {
+  if (valuesAt(rules, 'matches.path.type').includes('RegularExpression')) return rules
   const pathsOf = (rule: unknown): readonly unknown[] => {
     const matches = valuesAt(rule, 'matches')
     return matches.length === 0 ? ['/'] : [...new Set(matches.map((one) => valuesAt(one, 'path.value')[0] ?? '/'))]
   }
   const paths = rules.flatMap(pathsOf)
-  return new Set(paths).size < paths.length || valuesAt(rules, 'matches.path.type').includes('RegularExpression')
+  return rules.filter((rule) => pathsOf(rule).some((path) => paths.indexOf(path) !== paths.lastIndexOf(path)))
 }
 
 /** Workloads of different kinds have only their Pod template in common. */
