@@ -35,13 +35,18 @@ export function describeUncertainCertificates(inputs: readonly [Input, Input]): 
     inputs[1].objects.some((one) => one.kind === 'Certificate' || ('type' in one && one.type === 'kubernetes.io/tls'))
   const mayBeTypo = (one: TlsHost): boolean =>
     (hasCertificates || oldOwners.has(one.owner)) && one.secretName !== '' && !oldSecrets.has(secretOf(one))
+  // An Ingress may use the Secret that is issued for another, if that covers its host.
+  const isProvidedByAny = ({ namespace, host, secretName }: TlsHost): boolean =>
+    [host, wildcardOf(host)].some((name) =>
+      after?.get(`${namespace} ${name}`)?.some((one) => one.isProvided && one.secretName === secretName),
+    )
   const [withoutEntry, withoutSecret] = [false, true].map(
     (needsSecret) => new Set([...inputs[1].snapshot.ingresses].flatMap((one) => uncoveredNamesOf(one, needsSecret))),
   )
   const names = [...new Set([...(before?.keys() ?? []), ...(after?.keys() ?? [])])].flatMap((key) => {
     const [oldHosts, newHosts] = [before?.get(key) ?? [], after?.get(key) ?? []]
     const isNewNeed = (one: TlsHost): boolean =>
-      !one.isProvided &&
+      !isProvidedByAny(one) &&
       (oldHosts.length > 0 || mayBeTypo(one)) &&
       !oldHosts.some((old) => !old.isProvided && old.secretName === one.secretName)
     const mayBeRequested = ({ host, owner, secretName, hasOtherNames }: TlsHost): boolean =>

@@ -305,6 +305,11 @@ describe("an Ingress's certificate", () => {
   const traefik = { ingressClassName: 'traefik' }
   const withAlias = (host) => site('site', { hosts: [host], annotations: { 'server-alias': 'www.test' } })
   const blog = (tls) => ingress('blog', ['/ Prefix web'], {}, { host: 'blog.test', tls })
+  const sharing = (host) =>
+    [undefined, [{ secretName: 'site' }]].map((tls) => [
+      site('site', { hosts: [host], annotations: issuer }),
+      blog(tls),
+    ])
 
   it.each([
     ['the name has a typo', [certificate('site'), site('site')], [certificate('site'), site('stie')], 'secretName'],
@@ -318,6 +323,7 @@ describe("an Ingress's certificate", () => {
       ...[undefined, [{ secretName: 'blog' }]].map((tls) => [site('site', { annotations: issuer }), blog(tls)]),
       'secretName',
     ],
+    ['TLS is added with the Secret that is issued for another host', ...sharing('shop.test'), 'secretName'],
     ['an entry for another name is removed', site('site', { hosts: ['test'] }), withoutTls, 'hosts'],
     ['its host is corrected, but the name gets a typo', site('site', { hosts: ['test'] }), site('stie'), 'secretName'],
     [
@@ -351,6 +357,7 @@ describe("an Ingress's certificate", () => {
       'TLS is added with a Secret that is in use',
       ...[undefined, [{ secretName: 'site' }]].map((tls) => [certificate('other'), site('site'), blog(tls)]),
     ],
+    ['TLS is added with the wildcard that is issued for another Ingress', ...sharing('*.test')],
     ['a wildcard replaces the host', site('site'), site('site', { hosts: ['*.test'] })],
     ['the host replaces a wildcard', site('site', { hosts: ['*.test'] }), site('site')],
     ['it does so for the default certificate', site(undefined, { hosts: ['*.test'] }), site(undefined)],
