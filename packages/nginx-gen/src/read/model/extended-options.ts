@@ -10,6 +10,10 @@ export interface ExtendedOptions extends ControllerOptions {
   readonly extraFamilies: readonly Family<unknown>[]
   /** Whether an extension is loaded, even one that adds no families. */
   readonly hasExtension?: boolean
+}
+
+/** `ExtendedOptions`, with the members that only this package uses. */
+export interface InternalOptions extends ExtendedOptions {
   /** The file of the extension, for messages. */
   readonly extensionFile?: string | undefined
 }
@@ -19,7 +23,7 @@ export const defaultExtendedOptions: ExtendedOptions = { ...defaultControllerOpt
 
 export function optionsOfExtension(
   extension: { readonly families?: readonly Family<unknown>[]; readonly file?: string } | undefined,
-): Pick<ExtendedOptions, 'extraFamilies' | 'hasExtension' | 'extensionFile'> {
+): Pick<InternalOptions, 'extraFamilies' | 'hasExtension' | 'extensionFile'> {
   return {
     extraFamilies: extension?.families ?? [],
     ...(extension && { hasExtension: true, extensionFile: extension.file }),

@@ -2,7 +2,7 @@
 
 import { type Ingress, type ObjectRef, quoteFound } from '@kubewire/kube-model'
 import type { Family } from './annotation.ts'
-import type { ExtendedOptions } from './extended-options.ts'
+import type { ExtendedOptions, InternalOptions } from './extended-options.ts'
 
 /** An extension has thrown while it rendered a location of `ingress`. */
 export class ExtensionRenderError extends Error {
@@ -20,7 +20,7 @@ export class ExtensionRenderError extends Error {
 export function describeExtensionError(
   family: Family<unknown>,
   error: unknown,
-  { extensionFile = 'module' }: ExtendedOptions,
+  { extensionFile = 'module' }: InternalOptions,
 ): string {
   const text = error instanceof Error ? error.message : String(error)
   return `the family ${family.name} of the extension ${extensionFile} throws ${quoteFound(text)}`
