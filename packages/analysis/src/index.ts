@@ -41,7 +41,7 @@ export type { NodeDetails } from './trace/trace-on-node.ts'
 
 export type { Corefile } from './cluster/corefile.ts'
 export type { IngressOptions } from './input/ingress-input.ts'
-export type { Input, Skipped, UnrenderedController } from './input/input.ts'
+export type { Input, Skipped } from './input/input.ts'
 export type { ProxySettings } from './input/proxy-input.ts'
 export { type CheckedObject, type ReadOptions, readManifests } from './input/read-manifests.ts'
 export type { ManifestFile } from './input/repository-files.ts'

@@ -8,7 +8,7 @@ import { defaultControllerOptions } from '@kubewire/nginx-gen'
 import { type AddressRules, addressRulesOf, configMapNamed, ownClass } from '@kubewire/nginx-gen/internal'
 import { printObjectRef } from '../input/environments.ts'
 import { type IngressOptions, optionsOfControllerFlags, translateInput } from '../input/ingress-input.ts'
-import type { Input, UnrenderedController } from '../input/input.ts'
+import type { Input, InternalInput, UnrenderedController } from '../input/input.ts'
 import { type InferredController, installedControllers } from './controllers.ts'
 
 type Config = { readonly [key: string]: string }
@@ -26,7 +26,7 @@ export interface Installation {
 }
 
 /** Returns the releases of the two ingress charts that are not rendered, but whose values could be read. */
-const unrenderedInstallations = memoizeByIdentity((input: Input): readonly Installation[] =>
+const unrenderedInstallations = memoizeByIdentity((input: InternalInput): readonly Installation[] =>
   (input.skipped ?? []).flatMap(({ name, controller: release }) => {
     if (release === undefined || release === 'unreadable') return []
     const { flags, services, config } = release

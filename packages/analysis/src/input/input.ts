@@ -72,8 +72,6 @@ export interface Input {
    * are not analysed, but `diff` reports their changes.
    */
   readonly guardedObjects?: readonly KubeObject[]
-  /** The hooks of Helm and Argo CD that do not stay in the cluster. They too are compared, but not analysed. */
-  readonly temporaryHooks?: readonly KubeObject[]
 
   // Settings and sources of an environment
 
@@ -122,8 +120,6 @@ export interface Skipped {
   readonly reason: SkipReason
   /** Why rendering failed or was not attempted. */
   readonly why?: string
-  /** True if a file is not valid YAML. It may be a damaged manifest, although nothing shows that. */
-  readonly hasSyntaxError?: boolean
   /** Identifies the item across revisions of the files. Default: `name`. */
   readonly id?: string
   /** A digest of the content. Absent if the content cannot affect networking. */
@@ -139,8 +135,21 @@ export interface Skipped {
   readonly hosts?: readonly string[]
   /** The namespaces of objects that were rendered without this item, and so may differ from what is deployed. */
   readonly alters?: readonly string[]
+}
+
+/** `Skipped`, with the members that only our own packages use. */
+export interface InternalSkipped extends Skipped {
+  /** True if a file is not valid YAML. It may be a damaged manifest, although nothing shows that. */
+  readonly hasSyntaxError?: boolean
   /** Set for a release of the ingress-nginx or ingress-ts chart. */
   readonly controller?: UnrenderedController | 'unreadable'
+}
+
+/** `Input`, with the members that only our own packages use. */
+export interface InternalInput extends Input {
+  readonly skipped?: readonly InternalSkipped[]
+  /** The hooks of Helm and Argo CD that do not stay in the cluster. `diff` compares them like `guardedObjects`. */
+  readonly temporaryHooks?: readonly KubeObject[]
 }
 
 /** What the values of an unrendered release of an ingress chart say about its controller. */

@@ -11,7 +11,7 @@ import { missingObject, unsimulated } from '../cluster/doubt-reason.ts'
 import { resolveCluster, type SimulatedCluster } from '../cluster/resolve-cluster.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { hasAllOfKind } from '../input/completeness.ts'
-import type { Input } from '../input/input.ts'
+import type { Input, InternalInput } from '../input/input.ts'
 import type { KnownPod } from '../input/known-pods.ts'
 import { policiesBesideHook } from './hook-policies.ts'
 import {
@@ -118,7 +118,8 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
   })
   const isolatingPoliciesOf = (pod: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
     policiesThatSelect(pod).filter((policy) => policyRulesOf(policy, direction) !== undefined)
-  const temporary = networkPolicies(input.temporaryHooks ?? [])
+  const { temporaryHooks = [] }: InternalInput = input
+  const temporary = networkPolicies(temporaryHooks)
   const unevaluated = findUnevaluatedPolicies(input, all)
 
   /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `remoteEnd` is the other end. */

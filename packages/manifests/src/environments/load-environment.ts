@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { type IngressOptions, type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { optionsOfControllerFlags } from '@kubewire/analysis/internal'
+import { type InternalInput, optionsOfControllerFlags } from '@kubewire/analysis/internal'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import ignore from 'ignore'
 import type { ReadHooks } from '../files/find-files.ts'
@@ -187,7 +187,7 @@ export const findChartWithoutDependencies = ({ skipped }: Input): Skipped | unde
   skipped?.find(({ reason }) => reason === 'chart')
 
 /** Applies the checks of `loadEnvironmentStrictly` to an input that is already rendered, and returns it. */
-export function requireRenderedEnvironment({ name }: Environment, input: Input): Input {
+export function requireRenderedEnvironment({ name }: Environment, input: InternalInput): Input {
   const { objects, problems, skipped = [] } = input
   const failedChart = findChartWithoutDependencies(input)
   if (failedChart !== undefined)

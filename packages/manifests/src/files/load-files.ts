@@ -1,7 +1,7 @@
 // Turns the paths of `-f` and `-k` into the `Input` that `@kubewire/analysis` takes.
 
 import { type Input, InputError, readManifests } from '@kubewire/analysis'
-import { describeSkipped } from '@kubewire/analysis/internal'
+import { describeSkipped, type InternalInput } from '@kubewire/analysis/internal'
 import { splitTemporaryHooks } from '../gitops/hooks.ts'
 import { findGuardedObjects } from '../helm/guarded-objects.ts'
 import { createWorkspace, type Workspace } from '../workspace.ts'
@@ -32,7 +32,7 @@ export function loadFiles(flags: FileFlags, hooks: ReadHooks = {}): Input {
   }
 }
 
-function requireObjects(input: Input, collected: CollectedManifests, flags: FileFlags): Input {
+function requireObjects(input: InternalInput, collected: CollectedManifests, flags: FileFlags): Input {
   const { skipped = [] } = input
   if (input.objects.length > 0 || input.temporaryHooks !== undefined) return input
   // An empty result is not an error if decoding reported a problem. Nor is it one if something that may contain objects
@@ -78,7 +78,7 @@ function decodeCollectedManifests(
   collected: RenderedManifests,
   namespace: string | undefined,
   hooks: ReadHooks,
-): Input {
+): InternalInput {
   const files = collected.files.map(splitTemporaryHooks)
   const hookFiles = files.flatMap(({ temporary }) => temporary ?? [])
   const input = readManifests(

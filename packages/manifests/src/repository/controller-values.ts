@@ -1,7 +1,7 @@
 // Reads from the values of an unrendered release of the ingress-nginx or ingress-ts chart how clients get to its
 // controller. The two charts have the same keys and defaults.
 
-import type { Skipped } from '@kubewire/analysis'
+import type { InternalSkipped } from '@kubewire/analysis/internal'
 import type { Service } from '@kubewire/kube-model'
 import { fieldsOf, isEmpty, stringsOf, textOf, type UnvalidatedFields } from '../fields.ts'
 import type { Release } from '../gitops/release.ts'
@@ -33,7 +33,7 @@ const ownFlags = [
 export function readControllerValues(
   release: Release,
   valueTexts: readonly string[] | undefined,
-): Skipped['controller'] {
+): InternalSkipped['controller'] {
   const { helm, remoteChart, sourceDescription = '', postRenderers = [], path, whyNotRenderable } = release
   // Without its repository, a HelmRelease still names the chart, or else the OCIRepository.
   const source = remoteChart?.chart ?? sourceDescription.replace(/^ of \w+ /, '').split(' ')[0]

@@ -1,8 +1,7 @@
 // Summarizes a chart, kustomization or Flux or Argo CD release that could not be rendered. release-renderer.ts records
 // the summary, so that a diff can detect changes and other analyses know what may be missing.
 
-import type { Skipped } from '@kubewire/analysis'
-import { digestOf, hostnamesInText } from '@kubewire/analysis/internal'
+import { digestOf, hostnamesInText, type InternalSkipped } from '@kubewire/analysis/internal'
 import type { Release } from '../gitops/release.ts'
 import { digestReleaseInputs, readAndParseFiles } from '../gitops/release-values.ts'
 import { listFilesAt, readLatin1, readTextsAt } from '../read-file.ts'
@@ -27,7 +26,7 @@ export function summarizeUnrenderedRelease(
   release: Release,
   path: string | undefined,
   isDeployed: boolean,
-): Pick<Skipped, 'digest' | 'values' | 'hosts' | 'policiesIn' | 'controller'> {
+): Pick<InternalSkipped, 'digest' | 'values' | 'hosts' | 'policiesIn' | 'controller'> {
   const { namespace = '*', helm } = release
   const files = listSourceInputPaths(repository, path).flatMap(listFilesAt)
   const sourceTexts = files.flatMap(readTextsAt)

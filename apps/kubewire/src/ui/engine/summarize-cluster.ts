@@ -1,7 +1,12 @@
 // Builds the summary from which the web UI draws its map of Services and offers autocompletion. The input, a live
 // cluster or manifest files, stays in a Web Worker. The worker sends the page only this much smaller summary.
 
-import { describeSkipped, isUnreadableInput, printCountAndNames } from '@kubewire/analysis/internal'
+import {
+  describeSkipped,
+  type InternalSkipped,
+  isUnreadableInput,
+  printCountAndNames,
+} from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
   compareText,
@@ -124,7 +129,7 @@ function describeMissingInput({ problems, skipped = [] }: ClusterDocument): read
   // The first error of each file, because the others are often its consequences.
   const errors = problems.filter((problem) => isUnreadableInput(problem) && problem.severity === 'error')
   const files = [...groupBy(errors, ({ position }) => position?.file).values()].flatMap((group) => group.slice(0, 1))
-  const unparsed = skipped.flatMap(({ name, hasSyntaxError }) => (hasSyntaxError ? name : []))
+  const unparsed = skipped.flatMap(({ name, hasSyntaxError }: InternalSkipped) => (hasSyntaxError ? name : []))
   const skippedManifests = skipped.filter(({ reason }) => reason !== 'not-manifest')
   return [
     ...files.slice(0, maxNamedFiles).map(printProblem),

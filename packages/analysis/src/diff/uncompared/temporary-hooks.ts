@@ -1,6 +1,6 @@
 // Compares the hooks that exist only while Helm or Argo CD deploys, such as a NetworkPolicy for a migration.
 
-import type { Input } from '../../input/input.ts'
+import type { Input, InternalInput } from '../../input/input.ts'
 import type { NamedDigests } from './changed-values.ts'
 import { guardedDigests } from './guarded-objects.ts'
 
@@ -8,6 +8,6 @@ import { guardedDigests } from './guarded-objects.ts'
 export function temporaryHookDigests(before: Input, after: Input): readonly [NamedDigests[], NamedDigests[]] {
   // A running cluster has none of them.
   if (before.isCluster) return [[], []]
-  const asGuarded = (input: Input): Input => ({ ...input, guardedObjects: input.temporaryHooks ?? [] })
+  const asGuarded = (input: InternalInput): Input => ({ ...input, guardedObjects: input.temporaryHooks ?? [] })
   return guardedDigests(asGuarded(before), asGuarded(after))
 }

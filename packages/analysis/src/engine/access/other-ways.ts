@@ -19,6 +19,7 @@ import { addressRulesOfInstallation, type Installation, otherInstallations } fro
 import { privateNetworks } from '../../cluster/networks.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { describeHostPorts } from '../../input/host-ports.ts'
+import type { InternalSkipped } from '../../input/input.ts'
 import { createLookup } from '../../input/lookup.ts'
 import { isExposedService, listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import { vendorObjectsWithBackend } from '../../input/vendor-objects.ts'
@@ -77,7 +78,7 @@ export function findUnreadableRelease({ context: { input, options }, entryPoint,
   const { names } = entryPoint
   if (!hop.isPrivate || entryPoint.releases().length === 0) return undefined
   if (names.some((name) => isPrivateName(name) || options.private?.includes(name))) return undefined
-  const other = input.skipped?.find(({ controller }) => controller === 'unreadable')
+  const other = input.skipped?.find(({ controller }: InternalSkipped) => controller === 'unreadable')
   if (other === undefined) return undefined
   return {
     what: `${other.name} may also serve the host, and its values cannot be read`,
