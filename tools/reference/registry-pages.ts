@@ -223,7 +223,7 @@ export function page(title: string, intro: string, body: readonly string[]): str
     '',
     intro,
     '',
-    'This page is generated from the registry by `pnpm run docs`.',
+    'This page is generated from the source code by `pnpm run docs`.',
     '',
     ...body,
   ].join('\n')
