@@ -4,7 +4,9 @@
 // The stage runs before hosts are translated, because open sessions are checked against those.
 
 import { deepEqual, type Ingress, keyOf } from '@kubewire/kube-model'
+import { catchAllHost } from '../../read/model/server.ts'
 import { annotationTextsOf } from '../../read/protections/declared.ts'
+import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { IngressVersion } from '../quarantine/quarantine.ts'
 import type { ChosenIngress } from './outputs.ts'
@@ -37,9 +39,9 @@ export function addExtensionStage(
   const stage = graph.stage('extension-errors', () => {
     const { extension, configMapData } = parts.settings()
     const { lastGood } = quarantine
-    const isStarting = lastGood.extension === undefined
+    const isStarting = lastGood.extension === undefined && lastGood.ingresses.size === 0
     // An nginx that runs without an extension has none of its protections to lose.
-    if (isStarting && lastGood.ingresses.size > 0) return
+    if (!isStarting && lastGood.extension === undefined && isProtective(extension)) return
     const losses = dropped
       .values()
       .filter(({ key }) => isStarting || outputs.servedIngresses.committed(key)?.isDenied === false)
@@ -55,9 +57,12 @@ export function addExtensionStage(
       loss.protectionScopes.some((scope) => scope !== 'location' || loss === first),
     )
     if (guards.length === 0) return
+    // A host may be shared later. Restoring the last good extension holds up no update.
+    if (first?.protectionScopes.includes('ingress') && extension !== lastGood.extension)
+      fail(`the Ingress ${first.key} would be rejected, and may protect a whole host: ${first.message}`)
     // A canary gets requests only through its main Ingress.
     const servedHosts = new Set(
-      versions.entries().flatMap(([key, { parsed }]) => (parsed.isCanary || dropped.get(key) ? [] : parsed.hosts)),
+      versions.entries().flatMap(([key, { parsed }]) => (parsed.isCanary || dropped.get(key) ? [] : serversOf(parsed))),
     )
     const guard = guards.find(({ hosts }) => hosts.some((host) => servedHosts.has(host)))
     if (guard !== undefined)
@@ -85,10 +90,19 @@ function findExtensionError(inCluster: Ingress, parts: StageContext): DroppedIng
   const ofLastGood = whyThrows('last-good', lastGood)
   const message = ofLastGood ?? whyThrows('wanted', inCluster)
   if (message === undefined) return undefined
-  const { ingress, hosts, isCanary } = settings().ingressReader(lastGood ?? inCluster, /* skipsRiskChecks */ true)
+  const parsed = settings().ingressReader(lastGood ?? inCluster, /* skipsRiskChecks */ true)
   // A canary gives its hosts no settings.
-  const protectionScopes = isCanary ? [] : listProtectionScopes(ingress, parts)
-  return { key, hosts, protectionScopes, message, isLastGoodBroken: ofLastGood !== undefined }
+  const protectionScopes = parsed.isCanary ? [] : listProtectionScopes(parsed.ingress, parts)
+  return { key, hosts: serversOf(parsed), protectionScopes, message, isLastGoodBroken: ofLastGood !== undefined }
+}
+
+/** The default backend of an Ingress without rules is served by the catch-all server. */
+function serversOf({ hosts }: ParsedIngress): readonly string[] {
+  return hosts.length === 0 ? [catchAllHost] : hosts
+}
+
+export function isProtective(extension: PipelineSettings['extension']): boolean {
+  return extension?.families?.some(({ annotations }) => annotations.some(({ protective }) => protective)) === true
 }
 
 export function whyResolveThrows(ingress: Ingress, { ingressReader }: PipelineSettings): string | undefined {

@@ -2,7 +2,13 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { backend, settingsConfigMap, simpleIngress, teaServiceObjects } from '../../fixtures/sync-objects.ts'
+import {
+  backend,
+  settingsConfigMap,
+  simpleIngress,
+  teaServiceObjects,
+  withDefaultBackend,
+} from '../../fixtures/sync-objects.ts'
 import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
 import { createExtension } from '../../read/extension.ts'
 
@@ -107,6 +113,16 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     expect(versions(world)).toEqual({ a: version, b: 'wanted' })
   })
 
+  it.each([
+    { scope: 'ingress', version: 'wanted' },
+    { scope: 'location', version: 'closed' },
+  ])('keeps a version that protects a host which is shared later: $scope', async ({ scope, version }) => {
+    const world = await start(docsExtension(step, { toHost: String, protective: true, scope }), [site('a', bad)])
+    await install(world, docsExtension(step, { protective: true, scope }))
+    await world.put(sibling).runUntilIdle()
+    expect(versions(world)).toEqual({ a: version, b: 'wanted' })
+  })
+
   const failing = { 'keep-alive': '66' }
   const ofSettings = (text, { settings }) => new URL(settings['keep-alive'] === 66 ? bad : text).host
   const sibling = site('b', undefined, { host: 'a.example.org', path: '/b' })
@@ -155,6 +171,30 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     const extension = docsExtension(step, { protective: true, scope: 'ingress' })
     await install(world, extension)
     expect([versions(world), world.pipeline.extension]).toEqual([{ a: 'closed', b: 'wanted', c: 'wanted' }, extension])
+  })
+
+  it.each([
+    { urls: [bad, bad], protective: false, served: { a: 'wanted', b: 'wanted' } },
+    { urls: [good, bad], protective: false, served: { a: 'wanted' } },
+    { urls: [bad, bad], protective: true, served: { a: 'closed', b: 'closed' } },
+  ])('serves $served for $urls after running without an extension', async ({ urls, protective, served }) => {
+    const world = await start(undefined, [site('a', urls[0]), site('b', urls[1])])
+    await install(world, docsExtension(step, { protective }))
+    expect(versions(world)).toEqual(served)
+  })
+
+  const hostless = (name, url?) => site(name, url, { host: '', path: '/x' })
+  const ruleless = (name, url?) => withDefaultBackend(site(name, url), [])
+
+  it.each([
+    { name: 'a rule without a host', ingresses: [hostless('a', bad), ruleless('b')], isReady: false },
+    { name: 'a default backend', ingresses: [ruleless('a', bad), hostless('b')], isReady: false },
+    { name: 'another host', ingresses: [site('a', bad), ruleless('b')], isReady: true },
+  ])('starts a shared catch-all server without the protection of $name: $isReady', async ({ ingresses, isReady }) => {
+    const world = new SyncSimulation([...teaServiceObjects, settingsConfigMap({}), ...ingresses])
+    world.pipeline.configure({}, { extension: docsExtension(step, { protective: true, scope: 'ingress' }) })
+    await world.run(20)
+    expect(world.nginx !== undefined).toBe(isReady)
   })
 
   it.each([

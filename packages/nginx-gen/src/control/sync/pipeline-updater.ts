@@ -4,6 +4,7 @@
 // The "extension" is a user's module that adds to the configuration (flag `--extension`). If an update throws with a
 // new extension, or the caller finds that it fails `nginx -t`, the last extension that nginx accepted is restored.
 
+import { isProtective } from '../pipeline/extension-stage.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
 import type { QuarantineEntry } from '../quarantine/quarantine.ts'
@@ -73,10 +74,7 @@ export class PipelineUpdater {
    */
   unacceptedExtension(): Pipeline['extension'] {
     const { extension, quarantine } = this.#pipeline
-    const isProtective = extension?.families?.some(({ annotations }) =>
-      annotations.some(({ protective }) => protective),
-    )
-    if (isProtective && !this.#hasSyncedOnce()) return undefined
+    if (isProtective(extension) && !this.#hasSyncedOnce()) return undefined
     return extension === quarantine.lastGood.extension ? undefined : extension
   }
 
