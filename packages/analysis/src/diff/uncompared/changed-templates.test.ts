@@ -292,6 +292,8 @@ it.each([
   ['the condition of set', `{{- if 111 }}\n{{- $_ := set $a "b" 1 }}\n{{- end }}\n${podWith(usesInPort)}`, true],
   ['a helper for the context', `{{- with $a := include "h" . }}\n${podWith(usesInPort)}{{- end }}`, true],
   ['the context of a ConfigMap', '{{- $a := 111 }}\n{{- range $a }}\nkind: ConfigMap\n{{- end }}', false],
+  ['the values that a ConfigMap sets', '{{- $_ := set $.Values.service "port" 111 }}\nkind: ConfigMap', true],
+  ['a dict that a ConfigMap sets', '{{- $_ := set $a "port" 111 }}\nkind: ConfigMap', false],
   ['a value below a computed key', podWith('    {{ .a }}:\n      name: 111\n'), true],
   ['a variable for a port', `{{- $a := 111 }}\n${podWith(usesInPort)}`, true],
   ['a variable behind another', `{{- $b := 111 }}\n{{- $a := $b }}\n${podWith(usesInPort)}`, true],

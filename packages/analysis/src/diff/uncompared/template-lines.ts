@@ -24,7 +24,9 @@ export const templateLinesToReview = (text: string): readonly Line[] => readTemp
 export function assignmentsToReview(documents: readonly string[]): readonly Line[] {
   if (!documents.some((text) => text.includes(':='))) return []
   const templates = documents.map(readTemplate)
-  if (!templates.some(({ isReviewed }) => isReviewed)) return []
+  // The values are shared with the chart's other templates.
+  const editsValues = documents.some((text) => /\b(?:un)?set \$?\.Values\b/.test(text))
+  if (!editsValues && !templates.some(({ isReviewed }) => isReviewed)) return []
   const assignments = templates.flatMap((one) => one.assignments)
   const variablesIn = (value: unknown): readonly string[] => JSON.stringify(value).match(/\$\w+/g) ?? []
   const withSideEffects = assignments.filter(([name, line]) => name === '$_' || editsArgument.test(String(line)))
