@@ -29,6 +29,7 @@ export function describeUncertainCertificates(inputs: readonly [Input, Input]): 
   const allOld = [...(before?.values() ?? [])].flat()
   const oldSecrets = new Set(allOld.filter(({ isProvided }) => !isProvided).map(secretOf))
   const oldOwners = new Set(allOld.map(({ owner }) => owner))
+  const newUses = new Set([...(after?.values() ?? [])].flat().map(({ owner, secretName }) => `${owner} ${secretName}`))
   // A host without TLS has no certificate to lose. But where the files provide certificates, a missing one suggests a typo.
   const hasCertificates =
     allOld.some(({ isProvided }) => isProvided) ||
@@ -49,8 +50,11 @@ export function describeUncertainCertificates(inputs: readonly [Input, Input]): 
       !isProvidedByAny(one) &&
       (oldHosts.length > 0 || mayBeTypo(one)) &&
       !oldHosts.some((old) => !old.isProvided && old.secretName === one.secretName)
-    const mayBeRequested = ({ host, owner, secretName, hasOtherNames }: TlsHost): boolean =>
-      hasOtherNames || [host, owner].some((name) => (secretName === '' ? withoutEntry : withoutSecret)?.has(name))
+    const mayBeRequested = ({ host, owner, secretName, hasOtherNames }: TlsHost): boolean => {
+      const uncovered = secretName === '' ? withoutEntry : withoutSecret
+      const losesSecret = !newUses.has(`${owner} ${secretName}`)
+      return hasOtherNames || !!uncovered?.has(host) || (losesSecret && !!uncovered?.has(owner))
+    }
     const [affected, field] =
       newHosts.length > 0 ? [newHosts.filter(isNewNeed), 'secretName'] : [oldHosts.filter(mayBeRequested), 'hosts']
     // A host that comes or goes is reported as exposed or cut. A wildcard, which no rule has, goes with its Ingress.

@@ -231,6 +231,7 @@ describe('a list whose items have fields that are not judged', () => {
     ['a port is added', withPorts(http), withPorts(grpc, http)],
     ['rules are reordered', withRules(to('a.test'), api), withRules(api, to('a.test'))],
     ['redirects are reordered', ...swapped(at('a.test', 'Exact', '/a'), at('b.test', 'Exact', '/b'))],
+    ['an exact path and its prefix are swapped', ...swapped(at('a.test', 'Exact', '/'), to('b.test'))],
     [
       'a redirect moves past two rules with a common path',
       withRules(to('a.test'), api, api),
@@ -248,6 +249,7 @@ describe('a list whose items have fields that are not judged', () => {
       'rules with one common path are swapped',
       ...swapped(at('a.test', 'Exact', '/a', '/b'), at('b.test', 'Exact', '/a')),
     ],
+    ['a prefix and a rule without matches are swapped', ...swapped(at('a.test', 'PathPrefix', '/'), to('b.test'))],
     [
       'regexes are swapped',
       ...swapped(at('a.test', 'RegularExpression', '/a.*'), at('b.test', 'RegularExpression', '/.*')),
@@ -325,6 +327,12 @@ describe("an Ingress's certificate", () => {
     ],
     ['TLS is added with the Secret that is issued for another host', ...sharing('shop.test'), 'secretName'],
     ['an entry for another name is removed', site('site', { hosts: ['test'] }), withoutTls, 'hosts'],
+    [
+      'an entry for another name is removed, and its Secret with it',
+      site('', { tls: ['a', 'b'].map((name) => ({ hosts: [`${name}.test`], secretName: name })) }),
+      site('a', { hosts: ['a.test'] }),
+      'hosts',
+    ],
     ['its host is corrected, but the name gets a typo', site('site', { hosts: ['test'] }), site('stie'), 'secretName'],
     [
       'a wildcard no longer covers an Ingress without a Secret',
@@ -358,6 +366,10 @@ describe("an Ingress's certificate", () => {
       ...[undefined, [{ secretName: 'site' }]].map((tls) => [certificate('other'), site('site'), blog(tls)]),
     ],
     ['TLS is added with the wildcard that is issued for another Ingress', ...sharing('*.test')],
+    [
+      'another name is removed from an entry that keeps its Secret',
+      ...[['a.test', 'b.test'], ['a.test']].map((hosts) => site('site', { hosts })),
+    ],
     ['a wildcard replaces the host', site('site'), site('site', { hosts: ['*.test'] })],
     ['the host replaces a wildcard', site('site', { hosts: ['*.test'] }), site('site')],
     ['it does so for the default certificate', site(undefined, { hosts: ['*.test'] }), site(undefined)],

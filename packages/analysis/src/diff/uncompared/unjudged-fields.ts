@@ -131,9 +131,12 @@ function withEditedItems(object: KubeObject, definitions: readonly KubeObject[])
 /** Of two rules that match a request equally well, the first wins. That takes a common path, or a regex. */
 function rivalsOf(rules: readonly unknown[]): readonly unknown[] {
   if (valuesAt(rules, 'matches.path.type').includes('RegularExpression')) return rules
-  const pathsOf = (rule: unknown): readonly unknown[] => {
+  // An exact path wins over a prefix in any order.
+  const pathOf = (match: unknown): string =>
+    `${valuesAt(match, 'path.type').includes('Exact') ? '=' : ''}${valuesAt(match, 'path.value')[0] ?? '/'}`
+  const pathsOf = (rule: unknown): readonly string[] => {
     const matches = valuesAt(rule, 'matches')
-    return matches.length === 0 ? ['/'] : [...new Set(matches.map((one) => valuesAt(one, 'path.value')[0] ?? '/'))]
+    return matches.length === 0 ? ['/'] : [...new Set(matches.map(pathOf))]
   }
   const paths = rules.flatMap(pathsOf)
   return rules.filter((rule) => pathsOf(rule).some((path) => paths.indexOf(path) !== paths.lastIndexOf(path)))
