@@ -37,7 +37,9 @@ const clusterWord = new RegExp(
 export function isClusterName(name: string, stage: string | undefined): boolean {
   const words = name.toLowerCase().split(/[-_.]/)
   const isSuffix = (word: string): boolean => /^\d*[a-z]?$/.test(word) || isStageName(word)
-  const hasSuffixedStage = words.length > 1 && isStageName(words[0] ?? '') && name.startsWith(stage ?? '')
+  const [first = ''] = words
+  const hasSuffixedStage =
+    words.length > 1 && (stageWord.test(first) || (isStageName(first) && name.startsWith(stage ?? '')))
   return (
     (hasSuffixedStage || words.some((word) => clusterWord.test(word))) &&
     words.every((word) => clusterWord.test(word) || isSuffix(word))

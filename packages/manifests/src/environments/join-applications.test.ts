@@ -54,6 +54,7 @@ describe.runIf(hasRenderers)('overlays', () => {
     'web/prod-a web/prod-b',
     'int/app perf/app',
     'test-a/app test-b/app',
+    'prod-a/dev-portal prod-b/dev-portal',
   ])('%s stay apart', (paths) => {
     expect(Object.values(propose(overlays(paths))).sort()).toEqual(paths.split(' '))
   })
