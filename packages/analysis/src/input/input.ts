@@ -149,7 +149,7 @@ export interface InternalSkipped extends Skipped {
 export interface InternalInput extends Input {
   readonly skipped?: readonly InternalSkipped[]
   /** The hooks of Helm and Argo CD that do not stay in the cluster. `diff` compares them like `guardedObjects`. */
-  readonly temporaryHooks?: readonly KubeObject[]
+  readonly temporaryHooks?: { readonly helm: readonly KubeObject[]; readonly argo: readonly KubeObject[] }
 }
 
 /** What the values of an unrendered release of an ingress chart say about its controller. */

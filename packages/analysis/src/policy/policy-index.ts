@@ -118,8 +118,13 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
   })
   const isolatingPoliciesOf = (pod: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
     policiesThatSelect(pod).filter((policy) => policyRulesOf(policy, direction) !== undefined)
-  const { temporaryHooks = [] }: InternalInput = input
-  const temporary = networkPolicies(temporaryHooks)
+  const { temporaryHooks }: InternalInput = input
+  const temporaryPoliciesOf = (client: FlowEnd): readonly NetworkPolicy[] =>
+    temporaryHooks === undefined
+      ? []
+      : (['helm', 'argo'] as const).flatMap((tool) =>
+          policiesBesideHook(networkPolicies(temporaryHooks[tool]), tool, client),
+        )
   const unevaluated = findUnevaluatedPolicies(input, all)
 
   /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `remoteEnd` is the other end. */
@@ -153,7 +158,7 @@ function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
     const [selectedEnd, remoteEnd] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
     if (selectedEnd.kind !== 'pod') return { verdict: true, isolatingPolicies: [], ruleResults: [] }
     const { pod } = selectedEnd
-    const ofHook = policiesBesideHook(temporary, flow.from).filter(
+    const ofHook = temporaryPoliciesOf(flow.from).filter(
       (policy) =>
         policy.metadata?.namespace === pod.namespace &&
         selectsLabels(policy.spec?.podSelector, pod.labels) &&

@@ -81,6 +81,11 @@ function decodeCollectedManifests(
 ): InternalInput {
   const files = collected.files.map(splitTemporaryHooks)
   const hookFiles = files.flatMap(({ temporary }) => temporary ?? [])
+  const hooksOf = (tool: 'helm' | 'argo'): Input['objects'] =>
+    readManifests(
+      hookFiles.filter(({ hookReader }) => hookReader === tool),
+      { namespace: namespace ?? '' },
+    ).objects
   const input = readManifests(
     files.map(({ lasting }) => lasting),
     {
@@ -98,7 +103,7 @@ function decodeCollectedManifests(
   return {
     ...input,
     skipped,
-    ...(hookFiles.length > 0 && { temporaryHooks: readManifests(hookFiles, { namespace: namespace ?? '' }).objects }),
+    ...(hookFiles.length > 0 && { temporaryHooks: { helm: hooksOf('helm'), argo: hooksOf('argo') } }),
     origins: collected.origins,
     templates: collected.templates,
     problems: [...collected.problems, ...input.problems],

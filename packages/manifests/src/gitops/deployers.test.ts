@@ -61,34 +61,59 @@ describe('a hook', () => {
     expect(diff(loadWith([{ port: 80 }], {}), loadWith([port], labels)).hasUncomparedChanges).toBe(needsReview)
   })
 
-  it.each([
-    ['of the same phase', argoHook('PreSync'), 'reaches'],
-    ['of another phase', argoHook('PostSync'), 'fails'],
-    ['of an earlier wave', { ...argoHook('PreSync'), 'argocd.argoproj.io/sync-wave': '-1' }, 'fails'],
-    ['of a later wave', { ...argoHook('PreSync'), 'argocd.argoproj.io/sync-wave': '1' }, 'reaches'],
-    ['that is no hook', {}, 'fails'],
-  ])('that is a NetworkPolicy admits only Jobs that run beside it: a Job %s', async (_, annotations, verdict) => {
-    const policy = (name, ingress, own = {}) => ({
+  /** Whether a Job reaches a database that only a temporary NetworkPolicy opens. */
+  async function verdictOfJob(deployer, ofPolicy, ofJob) {
+    const policy = (name, ingress, annotations = {}) => ({
       ...object('networking.k8s.io/v1 NetworkPolicy', '', { podSelector: {}, ingress }),
-      metadata: { name, annotations: own },
+      metadata: { name, namespace: 'shop', annotations },
     })
     const labels = { app: 'db' }
     const containers = [{ name: 'a', image: 'a', ports: [{ containerPort: 5432 }] }]
-    const input = load({
-      'a.yaml': argoApplication(),
-      'apps/deny.yaml': policy('deny', []),
-      'apps/admit.yaml': policy('admit', [{}], argoHook('PreSync', 'HookSucceeded')),
-      'apps/db.yaml': { ...object('v1 Pod', '', { containers }), metadata: { name: 'db', labels } },
-      'apps/service.yaml': {
+    const objects = [
+      policy('deny', []),
+      policy('admit', [{}], ofPolicy),
+      { ...object('v1 Pod', '', { containers }), metadata: { name: 'db', namespace: 'shop', labels } },
+      {
         ...object('v1 Service', '', { selector: labels, ports: [{ port: 5432 }] }),
-        metadata: { name: 'db' },
+        metadata: { name: 'db', namespace: 'shop' },
       },
-      'apps/job.yaml': {
+      {
         ...object('batch/v1 Job', '', { template: { spec: { containers, restartPolicy: 'Never' } } }),
-        metadata: { name: 'migrate', annotations },
+        metadata: { name: 'migrate', namespace: 'shop', annotations: ofJob },
       },
-    })
-    expect((await explain(input, { from: 'job/shop/migrate', to: 'db.shop:5432' })).verdict).toBe(verdict)
+    ]
+    const text = objects.map((one) => JSON.stringify(one, undefined, 1)).join('\n---\n')
+    const input = load(
+      deployer === 'helm'
+        ? { 'a.yaml': helmRelease(), ...chartFiles(), 'chart/templates/a.yaml': text }
+        : { 'a.yaml': argoApplication(), 'apps/a.yaml': text },
+    )
+    return (await explain(input, { from: 'job/shop/migrate', to: 'db.shop:5432' })).verdict
+  }
+  const wave = (number) => ({ 'argocd.argoproj.io/sync-wave': String(number) })
+  const weight = (number) => ({ 'helm.sh/hook-weight': String(number) })
+
+  it.each([
+    ['of the same phase', 'PreSync', argoHook('PreSync'), 'reaches'],
+    ['of an earlier phase', 'PostSync', argoHook('PreSync'), 'fails'],
+    ['of a later phase', 'PreSync', { ...argoHook('PostSync'), ...wave(-1) }, 'reaches'],
+    ['that runs on deletion', 'PreSync', argoHook('PostDelete'), 'fails'],
+    ["with Helm's name for the phase", 'PreSync', helmHook('pre-install,pre-upgrade'), 'reaches'],
+    ['of an earlier wave', 'PreSync', { ...argoHook('PreSync'), ...wave(-1), ...weight(1) }, 'fails'],
+    ['of a later wave', 'PreSync', { ...argoHook('PreSync'), ...wave(1) }, 'reaches'],
+    ['that is no hook', 'PreSync', {}, 'fails'],
+  ])('that is a NetworkPolicy admits only Jobs that run beside it: a Job %s', async (_, phase, ofJob, verdict) => {
+    expect(await verdictOfJob('argo', argoHook(phase, 'HookSucceeded'), ofJob)).toBe(verdict)
+  })
+
+  it.runIf(hasHelm).each([
+    [{ ...weight(1), ...wave(-1) }, 'reaches'],
+    [{ ...weight(-1), ...wave(1) }, 'fails'],
+    [argoHook('Sync'), 'reaches'],
+    [helmHook('post-upgrade'), 'fails'],
+  ])("is ordered only by Helm's annotations in a HelmRelease: a Job with %j", async (ofJob, verdict) => {
+    const ofPolicy = helmHook('pre-upgrade', 'hook-succeeded')
+    expect(await verdictOfJob('helm', ofPolicy, { ...helmHook('pre-upgrade'), ...ofJob })).toBe(verdict)
   })
 
   const temporary = hook(helmHook('pre-install', 'hook-succeeded'))
@@ -98,8 +123,8 @@ describe('a hook', () => {
     ['a Flux Kustomization', { 'a.yaml': fluxKustomization(), 'apps/a.yaml': temporary }, true],
     ['kubectl', { 'apps/a.yaml': temporary }, true],
   ])('of Helm is analysed under %s as it is deployed', (_, files, isAnalysed) => {
-    const { objects, temporaryHooks = [] } = load(files)
-    expect([objects.length, temporaryHooks.length]).toEqual(isAnalysed ? [1, 0] : [0, 1])
+    const { objects, temporaryHooks = {} } = load(files)
+    expect([objects.length, Object.values(temporaryHooks).flat().length]).toEqual(isAnalysed ? [1, 0] : [0, 1])
   })
 })
 

@@ -17,7 +17,7 @@ const argoHooks = [...argoSyncHooks, 'SyncFail', 'Skip', 'PreDelete', 'PostDelet
 /** Returns the file twice: with only its lasting objects, and with only the others if it has any. Lines keep their numbers. */
 export function splitTemporaryHooks(file: DeployedFile): {
   readonly lasting: DeployedFile
-  readonly temporary?: ManifestFile
+  readonly temporary?: DeployedFile
 } {
   const { text, hookReader } = file
   const mayHaveHook = (part: string): boolean => /(?:helm\.sh|argoproj\.io)\/hook/.test(part)

@@ -8,6 +8,9 @@ import { guardedDigests } from './guarded-objects.ts'
 export function temporaryHookDigests(before: Input, after: Input): readonly [NamedDigests[], NamedDigests[]] {
   // A running cluster has none of them.
   if (before.isCluster) return [[], []]
-  const asGuarded = (input: InternalInput): Input => ({ ...input, guardedObjects: input.temporaryHooks ?? [] })
+  const asGuarded = (input: InternalInput): Input => ({
+    ...input,
+    guardedObjects: Object.values(input.temporaryHooks ?? {}).flat(),
+  })
   return guardedDigests(asGuarded(before), asGuarded(after))
 }
