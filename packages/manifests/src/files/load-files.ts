@@ -6,6 +6,7 @@ import { splitTemporaryHooks } from '../gitops/hooks.ts'
 import { findGuardedObjects } from '../helm/guarded-objects.ts'
 import { createWorkspace, type Workspace } from '../workspace.ts'
 import { type CollectedManifests, collectManifests, type FileFlags, type ReadHooks } from './find-files.ts'
+import { withControllerValues } from './unfollowed-releases.ts'
 import { validateObject } from './validate-object.ts'
 
 // Parsing a larger file may block for seconds, so its progress message is shown beforehand.
@@ -96,10 +97,8 @@ function decodeCollectedManifests(
   )
   // `readManifests` does not render Flux and Argo CD objects, and lists them as skipped. Drop the entries for those in
   // `followedReleases`, which were either rendered earlier or are already in `collected.skipped`.
-  const skipped = [
-    ...collected.skipped,
-    ...(input.skipped ?? []).filter(({ name }) => !collected.followedReleases.has(name)),
-  ]
+  const unfollowed = (input.skipped ?? []).filter(({ name }) => !collected.followedReleases.has(name))
+  const skipped = [...collected.skipped, ...withControllerValues(unfollowed, collected.files, namespace)]
   return {
     ...input,
     skipped,

@@ -1,0 +1,51 @@
+import { explain } from '@kubewire/analysis'
+import { expect, it } from 'vitest'
+import { argoApplication, helmRelease, object } from '../fixtures/objects.ts'
+import { withTempRepository } from '../fixtures/repository.ts'
+import { loadFiles } from './load-files.ts'
+
+const site = `
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec: {selector: {app: web}, ports: [{port: 80}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: web, annotations: {nginx.ingress.kubernetes.io/whitelist-source-range: 10.0.0.0/8}}
+spec:
+  ingressClassName: nginx
+  rules: [{host: web.example.org, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]}}]
+`
+const local = { controller: { service: { externalTrafficPolicy: 'Local' } } }
+const flux = (spec = {}, chart = 'ingress-nginx') =>
+  helmRelease({ chart: { spec: { chart, sourceRef: { kind: 'HelmRepository', name: 'far' } } }, ...spec })
+const argo = (helm) =>
+  argoApplication({ path: undefined, chart: 'ingress-nginx', repoURL: 'https://charts.invalid', helm })
+const valuesFrom = [{ kind: 'ConfigMap', name: 'values' }]
+const values = (data) => ({ ...object('v1 ConfigMap', 'values', undefined), data: { 'values.yaml': data } })
+
+// With the chart's default traffic policy, nginx may see a node's address, which the allow list admits.
+it.each([
+  ['a HelmRelease', { 'a.yaml': flux() }, 'unknown'],
+  ['a HelmRelease that keeps the address', { 'a.yaml': flux({ values: local }) }, 'fails'],
+  ['a release of another chart', { 'a.yaml': flux({}, 'redis') }, 'fails'],
+  ['values in another file', { 'a.yaml': flux({ valuesFrom }), 'b.yaml': values('{}') }, 'unknown'],
+  [
+    'values that keep the address',
+    { 'a.yaml': flux({ valuesFrom }), 'b.yaml': values(JSON.stringify(local)) },
+    'fails',
+  ],
+  ['an Application', { 'a.yaml': argo({}) }, 'unknown'],
+  ['an Application that keeps the address', { 'a.yaml': argo({ valuesObject: local }) }, 'fails'],
+])('gives the same verdict with and without recursion beside %s', async (_, files, wanted) => {
+  const answers = withTempRepository({ ...files, 'site.yaml': site }, (root) =>
+    [true, false].flatMap((recursive) =>
+      [undefined, 'shop'].map((namespace) => {
+        const input = loadFiles({ filename: [root], recursive, namespace })
+        return explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })
+      }),
+    ),
+  )
+  expect((await Promise.all(answers)).map(({ verdict }) => verdict)).toEqual(Array(4).fill(wanted))
+})

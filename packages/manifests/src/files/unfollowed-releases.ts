@@ -1,0 +1,33 @@
+// Reads the values of the ingress controllers among the Flux and Argo CD objects that are not followed, such as those
+// in a file that is named by `-f`.
+
+import type { ManifestFile, Skipped } from '@kubewire/analysis'
+import type { InternalSkipped } from '@kubewire/analysis/internal'
+import { ReleaseQueue } from '../gitops/release-queue.ts'
+import { readControllerValues } from '../repository/controller-values.ts'
+
+/** Adds `controller` to each entry of `skipped` that is a release of an ingress chart in `files`. */
+export function withControllerValues(
+  skipped: readonly Skipped[],
+  files: readonly ManifestFile[],
+  namespace: string | undefined,
+): readonly InternalSkipped[] {
+  if (!skipped.some(({ reason }) => reason === 'release')) return skipped
+  const queue = new ReleaseQueue()
+  for (const file of files) queue.add(namespace ? { namespace, ...file } : file, file.name)
+  const controllers = new Map<string, InternalSkipped['controller']>()
+  const nextBatch = () => queue.takeNextBatch(/* mustGoFirst */ () => false)
+  for (let batch = nextBatch(); batch.length > 0; batch = nextBatch()) {
+    for (const { release } of batch) {
+      const { name, helm } = release
+      // Values files are relative to a repository, which is not read.
+      const controller = readControllerValues(release, helm?.valuesFiles.length === 0 ? helm.values : undefined)
+      // A second definition may be a patch.
+      if (controller !== undefined) controllers.set(name, controllers.has(name) ? 'unreadable' : controller)
+    }
+  }
+  return skipped.map((entry) => {
+    const controller = controllers.get(entry.name)
+    return controller === undefined ? entry : { ...entry, controller }
+  })
+}
