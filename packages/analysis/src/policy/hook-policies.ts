@@ -25,7 +25,9 @@ export function policiesBesideHook(
   if (temporary.length === 0 || client.kind !== 'pod') return []
   const { object } = client.pod
   // Any other workload outlives them.
-  const events = object.kind === 'Job' || object.kind === 'Pod' ? eventsOf(object, tool) : []
+  const hookEvents = object.kind === 'Job' || object.kind === 'Pod' ? eventsOf(object, tool) : []
+  // Argo CD starts an ordinary Job during the sync too.
+  const events = hookEvents.length === 0 && tool === 'argo' && object.kind === 'Job' ? ['Sync'] : hookEvents
   if (events.length === 0) return []
   const existsOn = (policy: NetworkPolicy, event: string): boolean =>
     eventsOf(policy, tool).some((own) =>

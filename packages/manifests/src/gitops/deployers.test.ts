@@ -101,7 +101,8 @@ describe('a hook', () => {
     ["with Helm's name for the phase", 'PreSync', helmHook('pre-install,pre-upgrade'), 'reaches'],
     ['of an earlier wave', 'PreSync', { ...argoHook('PreSync'), ...wave(-1), ...weight(1) }, 'fails'],
     ['of a later wave', 'PreSync', { ...argoHook('PreSync'), ...wave(1) }, 'reaches'],
-    ['that is no hook', 'PreSync', {}, 'fails'],
+    ['that is no hook', 'PreSync', {}, 'reaches'],
+    ['that is no hook, before a later phase', 'PostSync', {}, 'fails'],
   ])('that is a NetworkPolicy admits only Jobs that run beside it: a Job %s', async (_, phase, ofJob, verdict) => {
     expect(await verdictOfJob('argo', argoHook(phase, 'HookSucceeded'), ofJob)).toBe(verdict)
   })
@@ -111,6 +112,7 @@ describe('a hook', () => {
     [{ ...weight(-1), ...wave(1) }, 'fails'],
     [argoHook('Sync'), 'reaches'],
     [helmHook('post-upgrade'), 'fails'],
+    [{ 'helm.sh/hook': undefined }, 'fails'],
   ])("is ordered only by Helm's annotations in a HelmRelease: a Job with %j", async (ofJob, verdict) => {
     const ofPolicy = helmHook('pre-upgrade', 'hook-succeeded')
     expect(await verdictOfJob('helm', ofPolicy, { ...helmHook('pre-upgrade'), ...ofJob })).toBe(verdict)
