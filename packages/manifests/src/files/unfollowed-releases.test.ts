@@ -1,6 +1,6 @@
 import { explain } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
-import { argoApplication, helmRelease, object } from '../fixtures/objects.ts'
+import { argoApplication, fluxKustomization, helmRelease, object } from '../fixtures/objects.ts'
 import { withTempRepository } from '../fixtures/repository.ts'
 import { loadFiles } from './load-files.ts'
 
@@ -48,4 +48,39 @@ it.each([
     ),
   )
   expect((await Promise.all(answers)).map(({ verdict }) => verdict)).toEqual(Array(4).fill(wanted))
+})
+
+const internalKey = 'service.beta.kubernetes.io/azure-load-balancer-internal'
+const scoped = (isInternal) => ({ controller: { service: { annotations: { [internalKey]: String(isInternal) } } } })
+const internal = flux({ values: scoped(true) })
+const patchOf = (values) => helmRelease({ chart: undefined, values })
+const kustomization = (patch) => JSON.stringify({ resources: ['a.yaml'], patches: [patch] })
+const patchFile = (values) => ({ 'kustomization.yaml': kustomization({ path: 'b.yaml' }), 'b.yaml': patchOf(values) })
+const removal = { target: { kind: 'HelmRelease' }, patch: '- {op: remove, path: /spec/values/controller/service}' }
+
+it.each([
+  ['a patch file for its Service', patchFile(scoped(false)), 'reaches'],
+  ['an inline patch', { 'kustomization.yaml': kustomization(removal) }, 'reaches'],
+  ["a Flux Kustomization's patch", { 'b.yaml': fluxKustomization({ patches: [removal] }) }, 'reaches'],
+  ['a second definition without a chart', { 'b.yaml': patchOf(scoped(false)) }, 'reaches'],
+  ['a patch of other values', patchFile({ controller: { replicaCount: 2 } }), 'fails'],
+  ['no patch', {}, 'fails'],
+])('trusts an internal load balancer only if no patch may change it: %s', async (_, files, wanted) => {
+  const open = `${site.replace(/, annotations: \{.*?\}/, '')}---
+apiVersion: v1
+kind: Pod
+metadata: {name: web, labels: {app: web}}
+spec: {containers: [{name: web, image: web, ports: [{containerPort: 80}]}]}
+`
+  const input = withTempRepository({ 'a.yaml': internal, ...files, 'site.yaml': open }, (root) =>
+    loadFiles({ filename: [root] }),
+  )
+  expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe(wanted)
+})
+
+it('still doubts an allow list if a patch changes the Service of a public release', async () => {
+  const input = withTempRepository({ 'a.yaml': flux(), ...patchFile(scoped(false)), 'site.yaml': site }, (root) =>
+    loadFiles({ filename: [root] }),
+  )
+  expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe('unknown')
 })
