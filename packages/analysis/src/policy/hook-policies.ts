@@ -50,5 +50,8 @@ function eventsOf({ metadata }: KubeObject, tool: Tool): readonly string[] {
   const listAt = (key: string): readonly string[] => String(metadata?.annotations?.[key] ?? '').match(/[\w-]+/g) ?? []
   const [events, phases] = [listAt('helm.sh/hook'), listAt('argocd.argoproj.io/hook')]
   if (tool === 'helm') return events
-  return phases.length > 0 ? phases : events.map((event) => phaseOfHelmEvent.get(event) ?? event)
+  if (phases.length > 0) return phases
+  // Argo CD ignores an event without a phase, such as `pre-rollback`. A hook with only such events is no ordinary Job.
+  const mapped = events.flatMap((event) => phaseOfHelmEvent.get(event) ?? [])
+  return mapped.length > 0 ? mapped : events
 }

@@ -99,6 +99,8 @@ describe('a hook', () => {
     ['of a later phase', 'PreSync', { ...argoHook('PostSync'), ...wave(-1) }, 'reaches'],
     ['that runs on deletion', 'PreSync', argoHook('PostDelete'), 'fails'],
     ["with Helm's name for the phase", 'PreSync', helmHook('pre-install,pre-upgrade'), 'reaches'],
+    ['that also names a rollback', 'PreSync', helmHook('pre-upgrade,pre-rollback'), 'reaches'],
+    ['that names only a rollback', 'PreSync', helmHook('pre-rollback'), 'fails'],
     ['of an earlier wave', 'PreSync', { ...argoHook('PreSync'), ...wave(-1), ...weight(1) }, 'fails'],
     ['of a later wave', 'PreSync', { ...argoHook('PreSync'), ...wave(1) }, 'reaches'],
     ['that is no hook', 'PreSync', {}, 'reaches'],
