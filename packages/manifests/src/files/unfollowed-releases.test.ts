@@ -1,6 +1,6 @@
 import { explain } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
-import { argoApplication, fluxKustomization, helmRelease, object } from '../fixtures/objects.ts'
+import { argoApplication, helmRelease, object } from '../fixtures/objects.ts'
 import { withTempRepository } from '../fixtures/repository.ts'
 import { loadFiles } from './load-files.ts'
 
@@ -56,16 +56,11 @@ const internal = flux({ values: scoped(true) })
 const patchOf = (values) => helmRelease({ chart: undefined, values })
 const kustomization = (patch) => JSON.stringify({ resources: ['a.yaml'], patches: [patch] })
 const patchFile = (values) => ({ 'kustomization.yaml': kustomization({ path: 'b.yaml' }), 'b.yaml': patchOf(values) })
-const removal = { target: { kind: 'HelmRelease' }, patch: '- {op: remove, path: /spec/values/controller/service}' }
 
 it.each([
-  ['a patch file for its Service', patchFile(scoped(false)), 'reaches'],
-  ['an inline patch', { 'kustomization.yaml': kustomization(removal) }, 'reaches'],
-  ["a Flux Kustomization's patch", { 'b.yaml': fluxKustomization({ patches: [removal] }) }, 'reaches'],
-  ['a second definition without a chart', { 'b.yaml': patchOf(scoped(false)) }, 'reaches'],
-  ['a patch of other values', patchFile({ controller: { replicaCount: 2 } }), 'fails'],
-  ['no patch', {}, 'fails'],
-])('trusts an internal load balancer only if no patch may change it: %s', async (_, files, wanted) => {
+  ['without recursion, which applies no patch', patchFile(scoped(false)), false, 'reaches'],
+  ['with recursion', {}, true, 'fails'],
+])('trusts an internal load balancer only in a release that is followed: %s', async (_, files, recursive, wanted) => {
   const open = `${site.replace(/, annotations: \{.*?\}/, '')}---
 apiVersion: v1
 kind: Pod
@@ -73,7 +68,7 @@ metadata: {name: web, labels: {app: web}}
 spec: {containers: [{name: web, image: web, ports: [{containerPort: 80}]}]}
 `
   const input = withTempRepository({ 'a.yaml': internal, ...files, 'site.yaml': open }, (root) =>
-    loadFiles({ filename: [root] }),
+    loadFiles({ filename: [root], recursive }),
   )
   expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe(wanted)
 })

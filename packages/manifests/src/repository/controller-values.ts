@@ -7,6 +7,8 @@ import { fieldsOf, isEmpty, stringsOf, textOf, type UnvalidatedFields } from '..
 import type { Release } from '../gitops/release.ts'
 import { mergeHelmValues } from '../gitops/release-values.ts'
 
+export const ingressCharts = ['ingress-nginx', 'ingress-ts'] as const
+
 /** The keys of the ConfigMap that say how nginx learns the client's address. */
 const addressKeys = [
   'use-forwarded-headers',
@@ -37,7 +39,7 @@ export function readControllerValues(
   const { helm, remoteChart, sourceDescription = '', postRenderers = [], path, whyNotRenderable } = release
   // Without its repository, a HelmRelease still names the chart, or else the OCIRepository.
   const source = remoteChart?.chart ?? sourceDescription.replace(/^ of \w+ /, '').split(' ')[0]
-  const chart = (['ingress-nginx', 'ingress-ts'] as const).find((name) => source?.split('/').at(-1) === name)
+  const chart = ingressCharts.find((name) => source?.split('/').at(-1) === name)
   if (chart === undefined) return undefined
   if (!helm || !valueTexts || path !== undefined || whyNotRenderable !== undefined) return 'unreadable'
   const values = mergeHelmValues([
