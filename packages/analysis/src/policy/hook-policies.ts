@@ -6,7 +6,7 @@ import type { FlowEnd, NetworkPolicy } from './network-policy.ts'
 
 type Tool = 'helm' | 'argo'
 
-const syncPhases = ['PreSync', 'Sync', 'PostSync']
+const syncPhases = ['PreSync', 'Sync', 'PostSync', 'SyncFail']
 const phaseOfHelmEvent = new Map([
   ['pre-install', 'PreSync'],
   ['pre-upgrade', 'PreSync'],

@@ -97,6 +97,7 @@ describe('a hook', () => {
     ['of the same phase', 'PreSync', argoHook('PreSync'), 'reaches'],
     ['of an earlier phase', 'PostSync', argoHook('PreSync'), 'fails'],
     ['of a later phase', 'PreSync', { ...argoHook('PostSync'), ...wave(-1) }, 'reaches'],
+    ['that runs if the sync fails', 'PreSync', argoHook('SyncFail'), 'reaches'],
     ['that runs on deletion', 'PreSync', argoHook('PostDelete'), 'fails'],
     ["with Helm's name for the phase", 'PreSync', helmHook('pre-install,pre-upgrade'), 'reaches'],
     ['that also names a rollback', 'PreSync', helmHook('pre-upgrade,pre-rollback'), 'reaches'],
