@@ -53,6 +53,7 @@ it.each([
 const internalKey = 'service.beta.kubernetes.io/azure-load-balancer-internal'
 const scoped = (isInternal) => ({ controller: { service: { annotations: { [internalKey]: String(isInternal) } } } })
 const internal = flux({ values: scoped(true) })
+const atPrivateIp = { controller: { service: { type: 'ClusterIP', externalIPs: ['10.0.0.5'] } } }
 const patchOf = (values) => helmRelease({ chart: undefined, values })
 const kustomization = (patch) => JSON.stringify({ resources: ['a.yaml'], patches: [patch] })
 const patchFile = (values) => ({ 'kustomization.yaml': kustomization({ path: 'b.yaml' }), 'b.yaml': patchOf(values) })
@@ -60,6 +61,7 @@ const patchFile = (values) => ({ 'kustomization.yaml': kustomization({ path: 'b.
 it.each([
   ['without recursion, which applies no patch', patchFile(scoped(false)), false, 'reaches'],
   ['with recursion', {}, true, 'fails'],
+  ['a private external IP without recursion', { 'a.yaml': flux({ values: atPrivateIp }) }, false, 'reaches'],
 ])('trusts an internal load balancer only in a release that is followed: %s', async (_, files, recursive, wanted) => {
   const open = `${site.replace(/, annotations: \{.*?\}/, '')}---
 apiVersion: v1

@@ -37,9 +37,7 @@ export function withControllerValues(
   })
 }
 
-function mayBePrivate({ metadata, spec, status }: Service): boolean {
-  const { loadBalancerClass, loadBalancerSourceRanges } = spec ?? {}
-  return ![metadata?.annotations, loadBalancerClass, loadBalancerSourceRanges, status?.loadBalancer?.ingress].every(
-    isEmpty,
-  )
+function mayBePrivate({ metadata, spec = {}, status }: Service): boolean {
+  const addresses = [spec.externalIPs, spec.loadBalancerSourceRanges, status?.loadBalancer?.ingress]
+  return ![metadata?.annotations, spec.loadBalancerClass, ...addresses].every(isEmpty)
 }
