@@ -175,7 +175,10 @@ async function compareCost(row: string, count: number): Promise<Cost> {
   await once(server.bind(0, '127.0.0.1'), 'listening')
   write('dump', corefile)
   const line = `dns compare --server 127.0.0.1:${server.address().port} --rate 100000 --corefile dump -f cluster`
-  const child = spawn(process.execPath, ['-r', './usage.cjs', main, ...line.split(' ')], { cwd: dir, stdio: 'ignore' })
+  const child = spawn(process.execPath, ['-r', join(dir, 'usage.cjs'), main, ...line.split(' ')], {
+    cwd: dir,
+    stdio: 'ignore',
+  })
   const [status] = await once(child, 'exit')
   server.close()
   if (status !== 0) throw new Error(`${line} ended with ${status}`)

@@ -106,7 +106,7 @@ async function untilIdle(pid: number): Promise<void> {
 /** Up to nine routes, or three if they are slow. Each finds the controller idle, with the status of the last one written. */
 async function newRoutes(api: MiniApiServer, pid: number): Promise<Row> {
   const times: number[] = []
-  for (const untilMs = performance.now() + 20_000; times.length < (performance.now() < untilMs ? 9 : 3); ) {
+  for (const untilMs = performance.now() + 20_000; times.length < (performance.now() < untilMs ? 9 : 3);) {
     const name = `new${times.length}`
     await untilIdle(pid)
     api.apply(route(name))

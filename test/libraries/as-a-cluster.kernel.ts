@@ -98,7 +98,7 @@ describe.skipIf(reason !== undefined)('what kube-apiserver', () => {
   /** Checks 150 objects with that verdict for each seed. */
   const forObjects = (isAccepted, check) =>
     forSeeds(async (random) => {
-      for (let count = 0; count < 150; ) {
+      for (let count = 0; count < 150;) {
         const library = random.pick([nginx, nginx, nginx, rules, rules, dns])
         const cluster = library.cluster(random)
         const all = [...cluster.others, ...cluster.protecting]

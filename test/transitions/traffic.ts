@@ -23,7 +23,7 @@ export function startTraffic(request: () => Promise<string | undefined>): Traffi
   })()
   return {
     async more(count) {
-      for (const goal = sent + count; sent < goal && !isStopped; ) await delay(10)
+      for (const goal = sent + count; sent < goal && !isStopped;) await delay(10)
     },
     async stop() {
       isStopped = true

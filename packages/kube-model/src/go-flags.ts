@@ -135,7 +135,7 @@ function readLongFlag(parser: ParserState, body: string, queue: string[]): void 
 
 // Parses pflag shorthands: `-v5`, `-v=5`, `-v 5`, and combined boolean flags such as `-ab`.
 function readShorthands(parser: ParserState, letters: string, queue: string[]): void {
-  for (let rest = letters; rest !== ''; ) {
+  for (let rest = letters; rest !== '';) {
     const letter = rest.charAt(0)
     rest = rest.slice(1)
     // A flag with a one-letter name is its own shorthand.

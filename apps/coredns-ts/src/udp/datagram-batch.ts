@@ -145,7 +145,7 @@ export class DatagramBatch {
     const { queuedCount, outgoing } = this
     this.queuedCount = 0
     this.replyBuffer = outgoing.buffers[0] as Buffer
-    for (let at = 0; at < queuedCount; ) {
+    for (let at = 0; at < queuedCount;) {
       const headers =
         at === 0 ? outgoing.headersAddress : outgoing.headersAddress + BigInt(bytesPerWord * at * mmsghdrLayout.words)
       // `sendmmsg` returns -1 if the first message fails. Skip that message and continue with the rest.

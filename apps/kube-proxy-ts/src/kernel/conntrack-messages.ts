@@ -74,7 +74,7 @@ export function encodeDeletions(family: IpFamily, identities: readonly string[])
  * @throws ConntrackError if the kernel reports any error other than ENOENT
  */
 export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: DumpedEntry) => void): boolean {
-  for (let offset = 0; offset < data.length; ) {
+  for (let offset = 0; offset < data.length;) {
     const end = offset + Math.max(data.readUInt32LE(offset), headerBytes)
     const type = data.readUInt16LE(offset + headerOffsets.type)
     if (type === NLMSG.ERROR || type === NLMSG.DONE) {

@@ -126,7 +126,7 @@ async function exchange(
 }
 
 function* splitMessages(datagram: Buffer): Generator<Buffer> {
-  for (let offset = 0; offset < datagram.length; ) {
+  for (let offset = 0; offset < datagram.length;) {
     const end = offset + Math.max(datagram.readUInt32LE(offset), headerBytes)
     yield datagram.subarray(offset, end)
     offset = aligned(end)

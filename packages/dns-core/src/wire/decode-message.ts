@@ -183,7 +183,7 @@ function readNaptr(bytes: Uint8Array, start: number, end: number): RecordData | 
 
 function readStrings(bytes: Uint8Array, start: number, end: number): string[] | undefined {
   const strings: string[] = []
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const length = bytes[at] ?? 0
     if (at + 1 + length > end) return undefined
     strings.push(String.fromCharCode(...bytes.subarray(at + 1, at + 1 + length)))
@@ -201,7 +201,7 @@ function ednsOf(record: DnsRecord): NonNullable<Message['edns']> {
   const options: { code: number; data: Uint8Array }[] = []
   const bytes = record.data.kind === 'opaque' ? record.data.bytes : new Uint8Array()
   // Each option is a 16-bit code, a 16-bit length and its data.
-  for (let at = 0; at + 4 <= bytes.length; ) {
+  for (let at = 0; at + 4 <= bytes.length;) {
     const length = readUint16(bytes, at + 2)
     options.push({ code: readUint16(bytes, at), data: new Uint8Array(bytes.subarray(at + 4, at + 4 + length)) })
     at += 4 + length

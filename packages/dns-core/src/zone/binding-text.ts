@@ -132,7 +132,7 @@ export function printBindingText(bytes: Uint8Array): string | undefined {
   if (target === undefined) return undefined
   const tokens = [String(readUint16(bytes, 0)), target.name]
   // Each parameter is a 16-bit key, a 16-bit length and its value.
-  for (let at = target.end; at < bytes.length; ) {
+  for (let at = target.end; at < bytes.length;) {
     if (at + 4 > bytes.length) return undefined
     const end = at + 4 + readUint16(bytes, at + 2)
     if (end > bytes.length) return undefined

@@ -66,7 +66,7 @@ export function splitZoneText(whole: string): SplitZoneText {
     lines,
     parenthesisError: { error: `${message}: "${message}"`, place },
   })
-  for (let i = 0; i < text.length; ) {
+  for (let i = 0; i < text.length;) {
     const c = text[i] ?? ''
     if (c === '\n') {
       lineNumber++

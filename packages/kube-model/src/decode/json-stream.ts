@@ -8,7 +8,7 @@ import { findRepeatedYamlKeys } from './yaml-stream.ts'
 export function decodeJsonStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
   const membersCache = new Map<number, Members>()
-  for (let at = skipWhitespace(text, 0); at < text.length; ) {
+  for (let at = skipWhitespace(text, 0); at < text.length;) {
     const offset = at
     try {
       const end = endOfValue(text, offset)

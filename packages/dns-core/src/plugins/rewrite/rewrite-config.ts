@@ -190,7 +190,7 @@ function parseAnswerOptions(kind: string, tokens: readonly string[]): { isAuto: 
   if (tokens.length < 2) throw new RuleError(`invalid arguments for ${kind} rule`)
   const rules: ReplyRule[] = []
   let isAuto = false
-  for (let at = 0; at < tokens.length; ) {
+  for (let at = 0; at < tokens.length;) {
     // Only the first option needs the keyword `answer`.
     if (tokens[at] === 'answer') at++
     else if (at === 0) {

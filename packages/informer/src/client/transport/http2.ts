@@ -126,7 +126,7 @@ function asPlainStream(socket: Socket): Duplex {
  * the event loop, so this waits for two idle turns.
  */
 async function waitUntilDrained(socketStream: Duplex): Promise<void> {
-  for (let quietTurns = 0; quietTurns < 2 && !socketStream.destroyed; ) {
+  for (let quietTurns = 0; quietTurns < 2 && !socketStream.destroyed;) {
     await nextTurn()
     quietTurns = socketStream.readableLength + socketStream.writableLength === 0 ? quietTurns + 1 : 0
   }

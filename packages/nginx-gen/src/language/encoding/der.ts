@@ -11,7 +11,7 @@ export interface DerElement {
 /** Parses consecutive DER elements. Throws a RangeError if one is truncated or has an unsupported length encoding. */
 function readElements(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = []
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const { start, end } = readHeader(bytes, offset)
     elements.push({ tag: bytes[offset] ?? 0, content: bytes.subarray(start, end), bytes: bytes.subarray(offset, end) })
     offset = end

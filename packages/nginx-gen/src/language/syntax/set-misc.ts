@@ -24,7 +24,7 @@ const expressions: ReadonlyMap<string, string> = new Map([
 export function renderUserSnippet(text: string): Raw {
   let rewritten = ''
   let copiedUpTo = 0
-  for (let offset = 0; offset < text.length; ) {
+  for (let offset = 0; offset < text.length;) {
     // A statement of kind `simple` ends in `;`, and one of kind `open` in `{`. `nextOffset` is the offset after it.
     const { kind, tokens, start, nextOffset } = lexStatement(text, offset)
     // With one argument, the directive transforms the variable in place.
