@@ -44,7 +44,7 @@ export function originalBinary(
   name: 'coredns' | 'helm' | 'ingress2gateway' | 'kube-apiserver' | 'kube-proxy' | 'kubectl' | 'server',
 ): string {
   const path = join(bin, name)
-  if (!existsSync(path)) throw new Error(`${name} is not built: run pnpm originals (Go 1.26, about ten minutes once)`)
+  if (!existsSync(path)) throw new Error(`${name} is not built: run pnpm originals (Go 1.27, about ten minutes once)`)
   return path
 }
 

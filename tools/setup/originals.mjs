@@ -37,8 +37,8 @@ function main() {
 /** Why the originals cannot be built here, or undefined. */
 function whyNoGo() {
   const version = spawnSync('go', ['env', 'GOVERSION'], { encoding: 'utf8' })
-  if (version.error !== undefined) return 'Go 1.26 or newer is needed and there is no go'
+  if (version.error !== undefined) return 'Go 1.27 or newer is needed and there is no go'
   const [major = 0, minor = 0] = version.stdout.replace('go', '').split('.').map(Number)
-  const isNew = major > 1 || (major === 1 && minor >= 26)
-  return isNew ? undefined : `Go 1.26 or newer is needed, this is ${version.stdout.trim()}`
+  const isNew = major > 1 || (major === 1 && minor >= 27)
+  return isNew ? undefined : `Go 1.27 or newer is needed, this is ${version.stdout.trim()}`
 }

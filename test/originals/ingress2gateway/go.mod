@@ -1,6 +1,6 @@
 module kubewire.test/originals/ingress2gateway
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/kubernetes-sigs/ingress2gateway
 
