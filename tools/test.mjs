@@ -3,7 +3,7 @@
 
 import { parseArgs } from 'node:util'
 import { hasNewerNginx, provideNewerNginx } from './setup/newer-nginx.mjs'
-import { missingNodes, provideNodes } from './setup/newer-nodes.mjs'
+import { missingNodes, provideNodes } from './setup/node-versions.mjs'
 import { hasOtherOwner, returnFilesToOwner } from './setup/owner.mjs'
 import { setUp } from './setup/set-up.mjs'
 import { installMissingPackages } from './setup/system-packages.mjs'

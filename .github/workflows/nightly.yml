@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
       # Each row of a table is a property, and the longest file has about 140.
       - run: node tools/properties.mjs --seconds 45
@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/originals.mjs
@@ -53,7 +53,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged # network namespaces
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
@@ -66,7 +66,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged # network namespaces
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
@@ -82,7 +82,7 @@ jobs:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
       # Fails if an object takes more than 110% of the heap that it took in the last release.
       - run: npm run bench:heap
@@ -94,7 +94,7 @@ jobs:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile && node tools/setup/originals.mjs
@@ -107,7 +107,7 @@ jobs:
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npx --yes pnpm@10.34.8 install --frozen-lockfile
       - run: sudo env "PATH=$PATH" node tools/setup/system-packages.mjs iptables nftables iproute2 conntrack nfacct
       # Fails if kube-proxy-ts never applies an endpoint change at 5,000 dual-stack Services.
@@ -117,7 +117,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged # network namespaces
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0

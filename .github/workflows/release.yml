@@ -51,7 +51,7 @@ jobs:
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm install --global pnpm@10.34.8 && pnpm install --frozen-lockfile && pnpm build
       - name: Pack, with the repository that provenance requires
         run: |
@@ -85,7 +85,7 @@ jobs:
       - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with: { pattern: release-*, merge-multiple: true }
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - uses: azure/setup-helm@9bc31f4ebc9c6b171d7bfbaa5d006ae7abdb4310 # v5.0.1
       - name: Push the images and the charts
         run: |

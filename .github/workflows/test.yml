@@ -1,4 +1,4 @@
-# The whole test run in four shards on the oldest supported Node, and the quick run on the others.
+# The whole test run in four shards on the Node of the images, and the quick run on the older supported ones.
 name: test
 
 on:
@@ -26,14 +26,14 @@ jobs:
         with: { go-version-file: test/originals/go.mod, cache: false }
       - if: steps.cache.outputs.cache-hit != 'true'
         run: CGO_ENABLED=0 node tools/setup/originals.mjs && tar -cf upstream-programs.tar test/originals/bin
-      # The test containers have no micromamba, which tools/setup/newer-nodes.mjs would use.
-      - name: Take the newer Nodes from their images
+      # The test containers have no micromamba, which tools/setup/node-versions.mjs would use.
+      - name: Take each version of Node from its image
         run: |
-          for major in 24 26; do
+          for major in 20 24 26; do
             mkdir -p "node-$major/bin"
             docker cp "$(docker create "node:$major-bookworm-slim"):/usr/local/bin/node" "node-$major/bin/"
           done
-          tar -cf upstream-nodes.tar node-24 node-26
+          tar -cf upstream-nodes.tar node-20 node-24 node-26
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with: { name: upstream-programs, path: upstream-*.tar, retention-days: 1 }
 
@@ -42,7 +42,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged # network namespaces, iptables and nginx
     strategy:
       fail-fast: false
@@ -70,7 +70,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [22, 24, 26]
+        node: [20, 22, 24]
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

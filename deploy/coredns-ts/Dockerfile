@@ -1,6 +1,6 @@
 # A replacement for the CoreDNS image, with the same entrypoint. Build it from the repository root, for amd64 or arm64:
 #   docker build -f deploy/coredns-ts/Dockerfile -t coredns-ts .
-FROM node:24-trixie AS build
+FROM node:26-trixie AS build
 WORKDIR /src
 COPY pnpm-lock.yaml pnpm-workspace.yaml ./
 RUN CI=true npx --yes pnpm@10.34.8 fetch
@@ -9,7 +9,7 @@ RUN CI=true npx --yes pnpm@10.34.8 install --frozen-lockfile --prefer-offline
 RUN node tools/build/image-files.mjs coredns-ts /out
 
 # The root file system: Node, the programs that deploy/launch runs, their libraries, and the system's CA certificates.
-FROM node:24-trixie-slim AS runtime
+FROM node:26-trixie-slim AS runtime
 # Node 26 needs libatomic1.
 RUN export DEBIAN_FRONTEND=noninteractive && apt-get update && apt-get upgrade -y --with-new-pkgs --no-install-recommends \
     && apt-get install -y --no-install-recommends libcap2-bin ca-certificates libatomic1 \

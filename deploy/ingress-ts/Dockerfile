@@ -1,7 +1,7 @@
 # A replacement for the ingress-nginx image, with the same entrypoint, user name and preStop hook.
 # Build it from the repository root, for amd64 or arm64:
 #   docker build -f deploy/ingress-ts/Dockerfile -t ingress-ts .
-FROM node:24-trixie AS build
+FROM node:26-trixie AS build
 WORKDIR /src
 COPY pnpm-lock.yaml pnpm-workspace.yaml ./
 RUN CI=true npx --yes pnpm@10.34.8 fetch
@@ -10,7 +10,7 @@ RUN CI=true npx --yes pnpm@10.34.8 install --frozen-lockfile --prefer-offline
 RUN node tools/build/image-files.mjs ingress-ts /out
 
 # Node alone, without package managers, headers and documentation.
-FROM node:24-trixie-slim AS runtime
+FROM node:26-trixie-slim AS runtime
 RUN cd /usr/local && rm -rf include share lib/node_modules *.md && find bin -mindepth 1 ! -name node -delete
 
 FROM debian:trixie-slim

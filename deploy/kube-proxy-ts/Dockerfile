@@ -1,6 +1,6 @@
 # A replacement for the kube-proxy image, with the same command. Build it from the repository root, for amd64 or arm64:
 #   docker build -f deploy/kube-proxy-ts/Dockerfile -t kube-proxy-ts .
-FROM node:24-trixie AS build
+FROM node:26-trixie AS build
 WORKDIR /src
 COPY pnpm-lock.yaml pnpm-workspace.yaml ./
 RUN CI=true npx --yes pnpm@10.34.8 fetch
@@ -9,7 +9,7 @@ RUN CI=true npx --yes pnpm@10.34.8 install --frozen-lockfile --prefer-offline
 RUN node tools/build/image-files.mjs kube-proxy-ts /out
 
 # Node alone, without package managers, headers and documentation.
-FROM node:24-trixie-slim AS runtime
+FROM node:26-trixie-slim AS runtime
 RUN cd /usr/local && rm -rf include share lib/node_modules *.md && find bin -mindepth 1 ! -name node -delete
 
 FROM debian:trixie-slim

@@ -6,11 +6,11 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFi
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { nodeProgram } from '../../tools/setup/newer-nodes.mjs'
+import { nodeProgram } from '../../tools/setup/node-versions.mjs'
 import { imageVariable } from '../harness/image-variable.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 
-const node = nodeProgram(24)
+const node = nodeProgram(26)
 const accepted = /daemon\.mjs.* was accepted/
 
 describe.skipIf(!existsSync(node) || whyNoNetns() !== undefined)('the files of an image', () => {

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { nodeProgram } from '../../tools/setup/newer-nodes.mjs'
+import { nodeProgram } from '../../tools/setup/node-versions.mjs'
 import { useNode } from '../harness/daemon.ts'
 import { imageVariable } from '../harness/image-variable.ts'
 

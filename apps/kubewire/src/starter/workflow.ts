@@ -99,7 +99,7 @@ jobs:
         with:
           fetch-depth: \${{ github.event_name == 'pull_request' && 2 || 0 }}
       - uses: actions/setup-node@v6
-        with: {node-version: 24, package-manager-cache: false}
+        with: {node-version: 26, package-manager-cache: false}
 ${gitPackage ? install : ''}${runSteps.join('')}`
 }
 

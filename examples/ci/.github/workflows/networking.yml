@@ -10,7 +10,7 @@ jobs:
       - uses: actions/checkout@v6
         with: { fetch-depth: 2 }
       - uses: actions/setup-node@v6
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       # Kubewire is a development dependency: see docs/install-tools.md.
       - run: npm ci && echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
       # Misconfigurations, as annotations of the changed lines.

@@ -1,10 +1,10 @@
-// The Node of the images and the newest one, from conda-forge. test/node-versions runs each daemon's main job on them.
+// Gets several versions of Node from conda-forge. test/node-versions runs each daemon's main job on them.
 
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { cache, installFromConda } from './upstream-programs.mjs'
 
-const majors = [24, 26]
+const majors = [20, 24, 26]
 
 /** @param {number} major */
 export function nodeProgram(major) {
@@ -19,6 +19,6 @@ export function missingNodes() {
 /** Starts the downloads at once. */
 export async function provideNodes() {
   const missing = missingNodes()
-  if (missing.length > 0) console.log(`getting Node ${missing.join(' and ')} with micromamba, into ${cache}`)
+  if (missing.length > 0) console.log(`getting Node ${missing.join(', ')} with micromamba, into ${cache}`)
   await Promise.all(missing.map((major) => installFromConda(dirname(dirname(nodeProgram(major))), [`nodejs=${major}`])))
 }

@@ -1,0 +1,3 @@
+import { describeMainJobs } from './main-jobs.ts'
+
+describeMainJobs(20)
