@@ -82,6 +82,10 @@ export function loadLibc(): Libc {
   const library = koffi.load(null)
   // Keep a reference to each poll handle, because it stops polling once it is garbage-collected.
   const polls = new Set<unknown>()
+  let hasImmediate = false
+  const forgetImmediate = (): void => {
+    hasImmediate = false
+  }
   return {
     socket: library.func('int socket(int, int, int)'),
     bind: library.func('int bind(int, void *, unsigned int)'),
@@ -101,7 +105,12 @@ export function loadLibc(): Libc {
     epollControl: library.func('int epoll_ctl(int, int, int, void *)'),
     epollWait: library.func('int epoll_wait(int, void *, int, int)'),
     onReadable(fd, callback, { keepsProcessAlive } = { keepsProcessAlive: true }) {
-      const poll = koffi.node.poll(fd, { readable: true }, callback)
+      const poll = koffi.node.poll(fd, { readable: true }, () => {
+        // koffi calls outside a callback scope, so Node 26 would run promises and ticks only after some other event.
+        if (!hasImmediate) setImmediate(forgetImmediate)
+        hasImmediate = true
+        callback()
+      })
       if (!keepsProcessAlive) poll.unref()
       polls.add(poll)
       return () => {
