@@ -40,7 +40,10 @@ export async function send(
     rejectUnauthorized: false,
     ALPNProtocols: [protocol === 'h2' ? 'h2' : 'http/1.1'],
   }
-  const createConnection = () => (protocol === 'http' ? plain : connectTls(options))
+  const socket = protocol === 'http' ? plain : connectTls(options)
+  // Node 26's HTTP client closes a socket that has unread bytes, even those of the handshake.
+  if (socket !== plain) await once(socket, 'secureConnect')
+  const createConnection = () => socket
   if (protocol !== 'h2')
     return Number.parseInt(await ask({ agent: undefined, createConnection, path, headers: { host, ...headers } }), 10)
   const session = connectHttp2(`https://${host}`, { createConnection })

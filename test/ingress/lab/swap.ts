@@ -141,7 +141,8 @@ export const swapScenarios = {
     }
     assert.equal((await forwarded(lab, 'off.victim.test', parent('01'))).traceparent, parent('01').traceparent)
     assert.ok((await spanCount(lab, 'exported')) >= 2)
-    collector.close().emit('stop')
+    collector.close()
+    collector.emit('stop')
   },
 
   'spans that a collector rejects in a partial success count as dropped': async (lab: Lab) => {
