@@ -40,7 +40,9 @@ const slimDown = String.raw`cd "$1"
 
 async function addDebian(root: string, release: string): Promise<readonly string[]> {
   const mirror = await aptMirror('Debian')
-  await run(['unshare', '--mount', 'debootstrap', '--variant=minbase', release, root, ...(mirror ? [mirror] : [])])
+  // The nodejs.org build of Node 26 needs libatomic1.
+  const flags = ['--variant=minbase', '--include=libatomic1']
+  await run(['unshare', '--mount', 'debootstrap', ...flags, release, root, ...(mirror ? [mirror] : [])])
   // debootstrap configures only the main suite. The official image also has the two suites with updates.
   const sources = join(root, 'etc/apt/sources.list')
   if (mirror) appendFileSync(sources, `deb ${mirror} ${release}-updates main\n`)
