@@ -75,6 +75,11 @@ export function createTcpAcceptor(options: StreamListenerOptions): (socket: Stre
   return (socket) => void server.emit('connection', nodeSocketOf(socket))
 }
 
+/** Copies a short rest of the input. A view would hold a whole slab of Node's buffer pool: 64 KiB on Node 26. */
+function keepRest(rest: Buffer): Buffer {
+  return rest.length > 4096 ? rest : Buffer.from(new Uint8Array(rest).buffer)
+}
+
 /** Reads the queries of one TCP or TLS connection, and writes their replies. */
 class ClientConnection implements ReplyTarget {
   private readonly socket: StreamSocket
@@ -196,7 +201,7 @@ class ClientConnection implements ReplyTarget {
     this.flush()
     this.isBatchingReplies = false
     if (socket.destroyed) return
-    this.input = at === input.length ? emptyBuffer : input.subarray(at)
+    this.input = at === input.length ? emptyBuffer : keepRest(input.subarray(at))
     this.applyLimits(at > 0)
   }
 
