@@ -98,7 +98,7 @@ function decodeCollectedManifests(
   // `readManifests` does not render Flux and Argo CD objects, and lists them as skipped. Drop the entries for those in
   // `followedReleases`, which were either rendered earlier or are already in `collected.skipped`.
   const unfollowed = (input.skipped ?? []).filter(({ name }) => !collected.followedReleases.has(name))
-  const skipped = [...collected.skipped, ...withControllerValues(unfollowed, collected.files, namespace)]
+  const skipped = [...collected.skipped, ...withControllerValues(input, unfollowed, collected.files, namespace)]
   return {
     ...input,
     skipped,

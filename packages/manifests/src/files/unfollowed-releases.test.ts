@@ -81,3 +81,16 @@ it('still doubts an allow list if a patch changes the Service of a public releas
   )
   expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe('unknown')
 })
+
+const hostname = { 'external-dns.alpha.kubernetes.io/hostname': 'web.example.org' }
+const passthrough = site.replace('annotations: {', "$&nginx.ingress.kubernetes.io/ssl-passthrough: 'true', ")
+
+it.each([
+  ['an allow list and the default traffic policy', site, { annotations: hostname }, 'unknown'],
+  ['an allow list and a public address', site, { loadBalancerIP: '198.51.100.4' }, 'unknown'],
+  ['passthrough that is not enabled', passthrough, { annotations: hostname, externalTrafficPolicy: 'Local' }, 'fails'],
+])('reads a public release that is not followed: %s', async (_, text, service, wanted) => {
+  const files = { 'a.yaml': flux({ values: { controller: { service } } }), 'site.yaml': text }
+  const input = withTempRepository(files, (root) => loadFiles({ filename: [root] }))
+  expect((await explain(input, { from: '203.0.113.9', to: 'https://web.example.org/' })).verdict).toBe(wanted)
+})

@@ -1,15 +1,14 @@
 // Reads the values of the ingress controllers among the Flux and Argo CD objects that are not followed, such as those
 // in a file that is named by `-f`.
 
-import type { ManifestFile, Skipped } from '@kubewire/analysis'
-import type { InternalSkipped } from '@kubewire/analysis/internal'
-import type { Service } from '@kubewire/kube-model'
-import { isEmpty } from '../fields.ts'
+import type { Input, ManifestFile, Skipped } from '@kubewire/analysis'
+import { type InternalSkipped, mayBePrivate } from '@kubewire/analysis/internal'
 import { ReleaseQueue } from '../gitops/release-queue.ts'
 import { ingressCharts, readControllerValues } from '../repository/controller-values.ts'
 
 /** Adds `controller` to each entry of `skipped` that is a release of an ingress chart in `files`. */
 export function withControllerValues(
+  input: Input,
   skipped: readonly Skipped[],
   files: readonly ManifestFile[],
   namespace: string | undefined,
@@ -27,7 +26,10 @@ export function withControllerValues(
       const controller = readControllerValues(release, helm?.valuesFiles.length === 0 ? helm.values : undefined)
       if (controller === undefined) continue
       // Patches are not applied either, and one may make a private load balancer public. A second definition may be one.
-      const isTrusted = controller !== 'unreadable' && !controller.services.some(mayBePrivate) && !controllers.has(name)
+      const isTrusted =
+        controller !== 'unreadable' &&
+        !controller.services.some((one) => mayBePrivate(input, one)) &&
+        !controllers.has(name)
       controllers.set(name, isTrusted ? controller : 'unreadable')
     }
   }
@@ -35,9 +37,4 @@ export function withControllerValues(
     const controller = controllers.get(entry.name)
     return controller === undefined ? entry : { ...entry, controller }
   })
-}
-
-function mayBePrivate({ metadata, spec = {}, status }: Service): boolean {
-  const addresses = [spec.externalIPs, spec.loadBalancerSourceRanges, status?.loadBalancer?.ingress]
-  return ![metadata?.annotations, spec.loadBalancerClass, ...addresses].every(isEmpty)
 }

@@ -55,7 +55,7 @@ interface Evidence {
   readonly sign: 'annotation' | 'name' | 'only name' | undefined
 }
 
-function decideScope({ options }: ExplainContext, evidence: Evidence): PrivateScope | undefined {
+function decideScope({ options }: Pick<ExplainContext, 'options'>, evidence: Evidence): PrivateScope | undefined {
   const { object, names, settings, requested, assigned, sign } = evidence
   const subject = printRef(object)
   const isDeclared = names.some((name) => options.private?.includes(name))
@@ -136,7 +136,7 @@ const statusAddresses = ({ status }: Service | Ingress): readonly string[] =>
  * @param object - what to report instead, if the Service is not in the input
  */
 export function serviceScope(
-  context: ExplainContext,
+  context: Pick<ExplainContext, 'input' | 'options'>,
   service: Service,
   servedNames: readonly string[] = [],
   object?: ObjectRef,
@@ -161,6 +161,12 @@ export function serviceScope(
     assigned,
     sign: isBalancer && hasInternalLoadBalancer(service) ? 'annotation' : nameSign,
   })
+}
+
+/** Reports whether a Service's own settings may deny a client on the internet, even if only for a class named `internal`. */
+export function mayBePrivate(input: Input, service: Service): boolean {
+  const hasRanges = (service.spec?.loadBalancerSourceRanges ?? []).length > 0
+  return hasRanges || serviceScope({ input, options: {} }, service, ['internal']) !== undefined
 }
 
 /** Tests the last part of an entry of `private`, so that a namespace does not count. */
