@@ -21,6 +21,9 @@ import { versionText } from './version.ts'
 import { joinWorkerGroup, type WorkerGroup } from './workers/join-group.ts'
 import { runWorkers, workerNumberVariable } from './workers/run-workers.ts'
 
+// An unsent reply or a pending query keeps its whole slab of Node's buffer pool. Node 26's default is 64 KiB.
+Buffer.poolSize = 8 * 1024
+
 await main(process.argv.slice(2))
 
 async function main(argv: readonly string[]): Promise<void> {
