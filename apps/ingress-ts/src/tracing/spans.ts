@@ -1,7 +1,8 @@
 // Batches spans and exports them to an OpenTelemetry collector by OTLP over gRPC. span-queue.ts imports this file
 // lazily, because the OpenTelemetry packages are large.
 
-import { isIPv6 } from 'node:net'
+import { isIP, isIPv6 } from 'node:net'
+import tls from 'node:tls'
 import type { Log } from '@kubewire/daemon-kit'
 import type { Settings } from '@kubewire/nginx-gen'
 import {
@@ -36,6 +37,15 @@ export interface BatchingSpanExporter {
 }
 
 type Span = Parameters<OTLPTraceExporter['export']>[0][number]
+
+// grpc-js 1.14 passes a collector's IP address as `servername`, which Node 26 rejects, and the exporter has no option
+// for it. Without `servername`, Node verifies the certificate against `host`, which is the same address.
+tls.connect = new Proxy(tls.connect, {
+  apply(connect, self, [options, ...rest]) {
+    const isAddress = isIP(options?.servername ?? '') !== 0 && options.servername === options.host
+    return Reflect.apply(connect, self, [isAddress ? { ...options, servername: undefined } : options, ...rest])
+  },
+})
 
 /**
  * Creates an exporter that sends one batch at a time. `settings` holds the values of the controller's ConfigMap. Every
