@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { configVolume } from '../../transitions/config-volume.ts'
 import { settle } from './isolation.ts'
 import { get, type Lab, until } from './lab.ts'
 import { addresses, configMap, ingress, service, times } from './objects.ts'
@@ -80,6 +81,19 @@ export const missingInputScenarios = {
     await restart(lab, `--extension=${file}`)
     await until(answers, '403,503,200 victim')
     lab.remove(guarded, typo)
+  },
+
+  'an extension in a ConfigMap volume reloads when the kubelet swaps its symlink': async (lab: Lab) => {
+    const directory = join(lab.runDir, 'extension')
+    const deliver = configVolume(directory)
+    const guarded = ingress('victim', 'guarded', { 'deny-from': 'all' })
+    lab.apply(guarded)
+    deliver({ 'extension.mjs': 'export default () => ({ families: [] })' })
+    await restart(lab, `--extension=${join(directory, 'extension.mjs')}`)
+    await until(() => get('guarded.victim.test'), '200 victim')
+    deliver({ 'extension.mjs': extension('') })
+    await until(() => get('guarded.victim.test'), '403')
+    lab.remove(guarded)
   },
 
   'topology hints apply once the zone of the Node can be read': async (lab: Lab) => {

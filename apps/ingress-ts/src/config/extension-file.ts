@@ -1,6 +1,7 @@
 // Loads the extension, and reloads it when its file changes. The extension is the administrator's ES module, named by
 // the `--extension` flag, which can add annotations and edit nginx.conf.
 
+import { realpathSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { type Log, watchFile } from '@kubewire/daemon-kit'
 import { createExtension } from '@kubewire/nginx-gen'
@@ -12,7 +13,8 @@ import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
  * @throws Error if the module does not load, or its default export is not a valid extension
  */
 export async function loadExtension(file: string, version: number): Promise<NamedExtension> {
-  const url = pathToFileURL(file)
+  // Node also caches symlink targets, and the kubelet updates a ConfigMap volume by swapping a symlink.
+  const url = pathToFileURL(realpathSync(file))
   url.searchParams.set('version', String(version))
   const module = (await import(url.href)) as { readonly default?: unknown }
   return { ...createExtension(module.default), file }
