@@ -88,8 +88,10 @@ const passthrough = site.replace('annotations: {', "$&nginx.ingress.kubernetes.i
 it.each([
   ['an allow list and the default traffic policy', site, { annotations: hostname }, 'unknown'],
   ['an allow list and a public address', site, { loadBalancerIP: '198.51.100.4' }, 'unknown'],
+  ['an allow list and source ranges that admit everyone', site, { loadBalancerSourceRanges: ['0.0.0.0/0'] }, 'unknown'],
+  ['an allow list and private source ranges', site, { loadBalancerSourceRanges: ['10.0.0.0/8'] }, 'fails'],
   ['passthrough that is not enabled', passthrough, { annotations: hostname, externalTrafficPolicy: 'Local' }, 'fails'],
-])('reads a public release that is not followed: %s', async (_, text, service, wanted) => {
+])('decides by a release that is not followed: %s', async (_, text, service, wanted) => {
   const files = { 'a.yaml': flux({ values: { controller: { service } } }), 'site.yaml': text }
   const input = withTempRepository(files, (root) => loadFiles({ filename: [root] }))
   expect((await explain(input, { from: '203.0.113.9', to: 'https://web.example.org/' })).verdict).toBe(wanted)

@@ -6,7 +6,13 @@ import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { findUnappliedServiceCondition } from '@kubewire/nginx-gen/internal'
 import { type DoubtReason, invalidField, missingSetting } from '../../cluster/doubt-reason.ts'
-import { hasInternalLoadBalancer, inferGatewayAccess, inferIngressScope, isInternalName } from '../../input/access.ts'
+import {
+  allowsWholeIpFamily,
+  hasInternalLoadBalancer,
+  inferGatewayAccess,
+  inferIngressScope,
+  isInternalName,
+} from '../../input/access.ts'
 import { type Input, mayHideObjects } from '../../input/input.ts'
 import {
   classSettings,
@@ -165,8 +171,9 @@ export function serviceScope(
 
 /** Reports whether a Service's own settings may deny a client on the internet, even if only for a class named `internal`. */
 export function mayBePrivate(input: Input, service: Service): boolean {
-  const hasRanges = (service.spec?.loadBalancerSourceRanges ?? []).length > 0
-  return hasRanges || serviceScope({ input, options: {} }, service, ['internal']) !== undefined
+  const ranges = service.spec?.loadBalancerSourceRanges ?? []
+  const isLimited = ranges.length > 0 && !allowsWholeIpFamily(ranges, /* client */ undefined)
+  return isLimited || serviceScope({ input, options: {} }, service, ['internal']) !== undefined
 }
 
 /** Tests the last part of an entry of `private`, so that a namespace does not count. */
