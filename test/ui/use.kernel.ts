@@ -225,11 +225,15 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
       const link = traceLink('explain', { from: 'deploy/shop/web', to: 'http://web:81' })
       await page.goto(`${(await startUi(path, '-f', '.')).url}${link}`)
       await page.locator('.inspector').getByRole('button', { name: 'Show Service shop/web' }).focus()
+      await page.evaluate("void document.addEventListener('close', () => (window.isClosed = true), true)")
       for (const port of [80, 9090]) {
+        await page.evaluate('window.isClosed = false')
         await page.keyboard.press('Enter')
         if (port !== 80) edit('web.yaml', 'port: 80', `port: ${port}`)
         await page.getByRole('dialog').getByText(`port: ${port}`).waitFor()
         await page.keyboard.press('Escape')
+        // Chromium fires `close` up to a frame later, which would also close a dialog that was requested meanwhile.
+        await expect.poll(() => page.evaluate('window.isClosed')).toBe(true)
         await expect.poll(focused).toBe('Show Service shop/web')
       }
     })
