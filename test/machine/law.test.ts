@@ -12,7 +12,7 @@ import { createInformer } from '@kubewire/informer'
 import { fakeClock, scriptedSource } from '@kubewire/informer/testing'
 import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
 import { createDaemonLog } from '../../apps/coredns-ts/src/process/daemon-log.ts'
 import { serve } from '../../apps/coredns-ts/src/serve.ts'
@@ -111,7 +111,7 @@ it('holds for kube-proxy-ts', async () => {
     fc.tuple(fc.nat(2), version),
     100,
   )
-  const property = fc.asyncProperty(history, async (steps) => {
+  const property = fc.property(history, async (steps) => {
     const slices = [0, 1, 2].map((at) => sliceOf(at, 1))
     const proxy = await startProxy(slices)
     for (const {
@@ -200,7 +200,7 @@ it('holds for coredns-ts', async () => {
     'resolv.conf',
     ...Object.values(files).map(([path]) => path),
   )
-  const property = fc.asyncProperty(histories(outage, fc.constantFrom(...names), 10), async (steps) => {
+  const property = fc.property(histories(outage, fc.constantFrom(...names), 10), async (steps) => {
     const [written, confirmed] = [0, 1].map(() => Object.fromEntries(names.map((name) => [name, 1])))
     for (const name of names) write(name, 1)
     const serving = await serve({

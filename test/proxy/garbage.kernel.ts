@@ -12,7 +12,7 @@ import {
   proxyOptions,
 } from '@kubewire/iptables-gen'
 import { type KubeObject, parseCidr, parseIp, snapshotOf } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { whyNoProxy } from '../harness/guards.ts'
 import { createNetns, type Netns } from '../harness/netns.ts'
@@ -146,7 +146,7 @@ describe.skipIf(reason !== undefined)('garbage in objects', () => {
     ['ip6tables-legacy-restore', 6],
   ] as const)('never makes a line that %s refuses', async (program, family) => {
     await fc.assert(
-      fc.asyncProperty(clusters, async (objects) => {
+      fc.property(clusters, async (objects) => {
         const text = printRestore(buildRuleset(snapshotOf(objects), optionsOf(family)).ruleset)
         const result = await netns.run(program, ['--test', '--noflush', '--counters'], { input: text })
         expect(`${result.exitCode} ${result.stderr}`).toBe('0 ')
@@ -157,7 +157,7 @@ describe.skipIf(reason !== undefined)('garbage in objects', () => {
 
   it.each([4, 6] as const)('never makes a transaction that nft refuses, family %s', async (family) => {
     await fc.assert(
-      fc.asyncProperty(clusters, async (objects) => {
+      fc.property(clusters, async (objects) => {
         const options = { ...optionsOf(family), serviceCidrs: [] }
         const table = buildNftTable(buildRuleset(snapshotOf(objects), options).ports, options)
         const inChains = { family, takesRulesInChains: true, replaces: true }

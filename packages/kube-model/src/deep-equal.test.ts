@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareText, deepEqual, sortedEntries } from './deep-equal.ts'
 
@@ -39,8 +39,8 @@ describe('structural equality', () => {
     expect(deepEqual(b, a)).toBe(equal)
   })
 
-  it('is what equal JSON is', () => {
-    fc.assert(
+  it('is what equal JSON is', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (x, y) => {
         // Through text once, because text has no negative zero.
         const [a, b]: unknown[] = JSON.parse(JSON.stringify([x, y]))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseGoDuration, printGoDuration } from './go-duration.ts'
 
@@ -38,8 +38,8 @@ describe('a Go duration', () => {
     [59_999.9, '59.9999s'],
   ])('%d ms is written %s', (ms, text) => expect(printGoDuration(ms)).toBe(text))
 
-  it('parses back what it prints', () => {
-    fc.assert(
+  it('parses back what it prints', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -(10 ** 12), max: 10 ** 12 }), (ms) => {
         expect(parseGoDuration(printGoDuration(ms))).toBeCloseTo(ms, 6)
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   cidrOf,
@@ -66,7 +66,7 @@ describe('an address', () => {
     ['256.0.0.1', undefined],
   ])('%s read leniently is %s', (text, canonical) => expect(parseIpSloppy(text)?.text).toBe(canonical))
 
-  it('parses back what it prints', () => {
+  it('parses back what it prints', async () => {
     const address = fc.oneof(
       fc.bigInt({ min: 0n, max: 2n ** 32n - 1n }).map((value) => ipOf(4, value)),
       fc
@@ -74,7 +74,7 @@ describe('an address', () => {
         .filter((value) => value >> 32n !== 0xffffn)
         .map((value) => ipOf(6, value)),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(address, (one) => {
         expect(parseIp(one.text)).toEqual(one)
       }),
@@ -129,9 +129,9 @@ describe('a prefix', () => {
     expect(parsed && contains(parsed, ip(address))).toBe(holds)
   })
 
-  it('holds exactly the addresses that share its bits', () => {
+  it('holds exactly the addresses that share its bits', async () => {
     const value = fc.bigInt({ min: 0n, max: 2n ** 32n - 1n })
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, fc.integer({ min: 0, max: 32 }), (a, b, bits) => {
         const shared = BigInt(32 - bits)
         expect(contains(cidrOf(ipOf(4, a), bits), ipOf(4, b))).toBe(a >> shared === b >> shared)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   isLabelKey,
@@ -82,7 +82,7 @@ describe('a label selector', () => {
     expect(matchesSelector(parseSelector('!toString') ?? [], {})).toBe(true)
   })
 
-  it('parses back what it prints', () => {
+  it('parses back what it prints', async () => {
     const key = fc.constantFrom('app', 'example.org/zone', 'a.b-c_d')
     const value = fc.constantFrom('web', 'a-1', 'A.b', '0')
     const requirement: fc.Arbitrary<Requirement> = fc.oneof(
@@ -98,7 +98,7 @@ describe('a label selector', () => {
         values: fc.tuple(fc.integer({ min: 0 }).map(String)),
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(requirement, { maxLength: 5 }), (selector) => {
         expect(parseSelector(printSelector(selector))).toEqual(selector)
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { createBasicAuth } from './basic-auth.ts'
 
@@ -47,7 +47,7 @@ it('accepts a cached password and other users while wrong passwords are being tr
 
 it('gives the same results as an uncached check for any sequence of attempts', async () => {
   const attempts = fc.array(fc.tuple(fc.constantFrom('ann', 'bob', 'eve'), fc.constantFrom('a:1', 'a', '')))
-  const property = fc.asyncProperty(attempts, async (history) => {
+  const property = fc.property(attempts, async (history) => {
     const { login, clock } = start()
     for (const [name, password] of history) {
       expect(await login(`${name}:${password}`)).toBe(users[name] === password ? 'accepted' : 'rejected')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { inferMainController } from '../fixtures/main-controller.ts'
 import { ingress } from '../fixtures/objects.ts'
@@ -18,7 +18,7 @@ it('translates an input once for equal options', () => {
   )
 })
 
-it('gives what a new translation gives, while the input and the options change', () => {
+it('gives what a new translation gives, while the input and the options change', async () => {
   const inputs = ['a.test', 'z.test'].map((host) => toInput(objectsOf(host)))
   const options = {}
   const changes = fc.record({ ingressClass: fc.constantFrom('nginx', 'second'), watchWithoutClass: fc.boolean() })
@@ -26,5 +26,5 @@ it('gives what a new translation gives, while the input and the options change',
     Object.assign(options, change)
     expect(hostsOf(inferMainController(input, options))).toEqual(hostsOf(inferMainController({ ...input }, change)))
   })
-  fc.assert(property, { seed: 1, numRuns: 30 })
+  await fc.assert(property, { seed: 1, numRuns: 30 })
 })

@@ -1,5 +1,5 @@
 import { snapshotOf } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { createClusterDns, forwardLookupZones } from './dns-server.ts'
 
@@ -20,9 +20,9 @@ function zonesOf(snapshot, option) {
   return JSON.stringify(forwardLookupZones(server))
 }
 
-it('servers that share a snapshot have the records of servers with their own', () => {
+it('servers that share a snapshot have the records of servers with their own', async () => {
   expect(zonesOf(snapshotOf(objects), 'labels team=blog')).not.toBe(zonesOf(snapshotOf(objects), 'labels team=shop'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...options), { maxLength: 4 }), (sequence) => {
       const shared = snapshotOf(objects)
       for (const option of sequence) expect(zonesOf(shared, option)).toBe(zonesOf(snapshotOf(objects), option))

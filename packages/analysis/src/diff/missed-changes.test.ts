@@ -3,7 +3,7 @@
 import { listClusterZones, printZone } from '@kubewire/dns-core'
 import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
 import { printConfig, renderConfig } from '@kubewire/nginx-gen'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { resolveCorefile } from '../cluster/corefile.ts'
 import { createClusterDns } from '../cluster/dns-server.ts'
@@ -135,7 +135,7 @@ const cases = seeds.flatMap((seed) => [
   ['ingress', seed, diffIngress],
 ])
 
-it.each(cases)('the %s diff misses no change of one field, with seed %i', (area, seed, diff) => {
+it.each(cases)('the %s diff misses no change of one field, with seed %i', async (area, seed, diff) => {
   const picks = fc.record(
     Object.fromEntries(Object.entries(choices).map(([key, { length }]) => [key, fc.nat(length - 1)])),
   )
@@ -148,6 +148,6 @@ it.each(cases)('the %s diff misses no change of one field, with seed %i', (area,
       expect(diff(before, after).changes).not.toEqual([])
     }
   })
-  fc.assert(property, { seed, numRuns })
+  await fc.assert(property, { seed, numRuns })
   expect(differing).toBeGreaterThan(numRuns / 30)
 })

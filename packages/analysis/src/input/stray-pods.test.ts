@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { explain } from '../index.ts'
 import { podIndex } from './pod-index.ts'
@@ -33,10 +33,10 @@ it.each([
   expect(JSON.stringify(diagnosis).includes('assumed to listen')).toBe(verdict === 'reaches')
 })
 
-it('splits the Pods for each Service and port as it does for the first', () => {
+it('splits the Pods for each Service and port as it does for the first', async () => {
   const names = ['web', 'api']
   const pods = fc.array(fc.tuple(fc.constantFrom(...names), fc.constantFrom(80, 81)), { maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(pods, (specs) => {
       const objects = specs.map(([app, containerPort], i) => pod(`${app}-${i}`, { ports: [{ containerPort }] }))
       const shared = podIndex(objects)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { httpResponseOutput, pod, probeFakeCluster } from '../fixtures/fake-probe-cluster.ts'
 import { deployment, gateway, ingress, object, policy, route, routeRuleTo, service } from '../fixtures/objects.ts'
@@ -523,23 +523,17 @@ it.each([
   )
   const lookups = fc.constantFrom('', 'exit 2', dropped, '10.96.0.80 STREAM', 'proxy except ,')
   await fc.assert(
-    fc.asyncProperty(
-      failure,
-      lookups,
-      fc.tuple(any, any, any, any),
-      errors,
-      async (seen, resolve, [a, b, c, d], errors) => {
-        const outputs = {
-          ' http (api|shop.test) ': seen,
-          resolve,
-          '10.244.1.1': a,
-          '10.244.1.2': b,
-          ' tcp ': c,
-          forward: d,
-        }
-        expect((await probeFakeCluster({ ...world, outputs, errors })).probed.verdict).not.toBe('reaches')
-      },
-    ),
+    fc.property(failure, lookups, fc.tuple(any, any, any, any), errors, async (seen, resolve, [a, b, c, d], errors) => {
+      const outputs = {
+        ' http (api|shop.test) ': seen,
+        resolve,
+        '10.244.1.1': a,
+        '10.244.1.2': b,
+        ' tcp ': c,
+        forward: d,
+      }
+      expect((await probeFakeCluster({ ...world, outputs, errors })).probed.verdict).not.toBe('reaches')
+    }),
     { seed, numRuns: process.env.KUBEWIRE_THOROUGH ? 170 : 5 },
   )
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { createFairHolder } from './fair-holder.ts'
 import { ByteBudget } from './memory-limits.ts'
@@ -19,7 +19,7 @@ it.each([
   expect([fill(first, 20), fill(second, 20)]).toEqual([10, taken])
 })
 
-it('never reserves more than the budget, and frees all of it on release', () => {
+it('never reserves more than the budget, and frees all of it on release', async () => {
   const step = fc.record({
     who: fc.nat(3),
     bytes: fc.integer({ min: 1, max: 60 }),
@@ -45,7 +45,7 @@ it('never reserves more than the budget, and frees all of it on release', () => 
     for (const claim of all) claim.release()
     expect([budget.take(101), budget.take(100)]).toEqual([false, true])
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
 it('lists a holder as busy once, and only while it has a reservation', () => {

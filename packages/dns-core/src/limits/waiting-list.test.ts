@@ -1,8 +1,8 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { WaitingList } from './waiting-list.ts'
 
-it('keeps the same items in the same order as a Set', () => {
+it('keeps the same items in the same order as a Set', async () => {
   const steps = fc.array(fc.option(fc.nat(), { freq: 2 }), { maxLength: 40, size: 'max' })
   const property = fc.property(steps, (removals) => {
     const list = new WaitingList()
@@ -21,5 +21,5 @@ it('keeps the same items in the same order as a Set', () => {
       expect(list.oldest).toBe([...set][0])
     }
   })
-  fc.assert(property, { numRuns: 50 })
+  await fc.assert(property, { numRuns: 50 })
 })

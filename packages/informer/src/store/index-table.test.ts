@@ -1,5 +1,5 @@
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { IndexTable } from './index-table.ts'
 
@@ -49,10 +49,10 @@ describe('an index', () => {
     expect([...index.values()]).toEqual([])
   })
 
-  it('equals a freshly built index after any sequence of updates', () => {
+  it('equals a freshly built index after any sequence of updates', async () => {
     const colours = fc.uniqueArray(fc.constantFrom('red', 'green', 'blue'), { maxLength: 3 })
     const change = fc.tuple(fc.constantFrom('fig', 'pear', 'plum'), fc.option(colours, { nil: undefined }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 30 }), (changes) => {
         const index = table()
         const held = new Map<string, Fruit>()

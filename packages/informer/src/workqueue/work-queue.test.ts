@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fakeClock, settle } from '../testing/fake-clock.ts'
 import { rateLimiters } from './rate-limiters.ts'
@@ -119,7 +119,7 @@ describe('a work queue', () => {
       fc.record({ kind: fc.constant('done' as const), key: fc.constantFrom('a', 'b', 'c') }),
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const { queue } = queueOf()
         const processing = new Set<string>()
         // The keys that were added after they were last taken, and must still be processed.

@@ -3,7 +3,7 @@
 // Files covered here: 'build-table', 'shared-content', 'changes', 'diff-tables', 'nft-load-model', 'changing-cluster'.
 
 import { parseCidr } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ChangingCluster, decodeMutation, mutationCount } from '../fixtures/changing-cluster.ts'
 import { applyNftLoad, emptyNftLoadModel, type NftLoadModel, printNftLoadModel } from '../fixtures/nft-load-model.ts'
@@ -33,10 +33,10 @@ describe('the incremental nftables table builder', () => {
     ['flat', false],
   ] as const)(
     'gives the same table as a fresh build after random changes (layout %s, rules in chains: %s)',
-    (layout, takesRulesInChains) => {
+    async (layout, takesRulesInChains) => {
       const options = { ...defaults, layout }
       const plan = { family: 4, takesRulesInChains, batchPorts: 1 } as const
-      fc.assert(
+      await fc.assert(
         fc.property(rounds, (sequence) => {
           const cluster = new ChangingCluster()
           const [rulesets, tables] = [createRulesetBuilder(), createNftTableBuilder()]

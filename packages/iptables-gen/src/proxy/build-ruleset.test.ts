@@ -3,7 +3,7 @@
 // Files covered here: 'part-table', 'service-rules', 'frames', 'tally', 'diff-table', 'restore-model', 'build-ruleset'.
 
 import { type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ChangingCluster, decodeMutation, maxServiceCount, mutationCount } from '../fixtures/changing-cluster.ts'
 import { applyRestore, emptyRestoreModel, printRestoreModel, type RestoreModel } from '../fixtures/restore-model.ts'
@@ -23,8 +23,8 @@ const change = fc.nat(mutationCount - 1).map(decodeMutation)
 const rounds = fc.array(fc.array(change, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 6 })
 
 describe('the incremental ruleset builder', () => {
-  it('gives the same result as a fresh build after any sequence of changes', () => {
-    fc.assert(
+  it('gives the same result as a fresh build after any sequence of changes', async () => {
+    await fc.assert(
       fc.property(rounds, fc.boolean(), (sequence, isLarge) => {
         const cluster = new ChangingCluster()
         const builder = createRulesetBuilder()
@@ -79,8 +79,8 @@ describe('the incremental ruleset builder', () => {
 })
 
 describe('the plan for a sequence of changes', () => {
-  it('produces the desired rules, and keeps each Service in its old or new state after every transaction', () => {
-    fc.assert(
+  it('produces the desired rules, and keeps each Service in its old or new state after every transaction', async () => {
+    await fc.assert(
       fc.property(rounds, fc.constantFrom(1, 4, 2000), (sequence, batchRules) => {
         const cluster = new ChangingCluster()
         const builder = createRulesetBuilder()

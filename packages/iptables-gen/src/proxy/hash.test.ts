@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { base32Hash } from './hash.ts'
 
@@ -14,9 +14,9 @@ describe('base32Hash', () => {
     expect(base32Hash(text, 16, (one) => hash('sha256', one, 'binary'))).toBe(name)
   })
 
-  it("gives the same name with Node's SHA-256 for any Unicode text", () => {
+  it("gives the same name with Node's SHA-256 for any Unicode text", async () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 400 })
-    fc.assert(
+    await fc.assert(
       fc.property(text, (one) => {
         expect(base32Hash(one, 16, (it) => hash('sha256', it, 'binary'))).toBe(base32Hash(one, 16))
       }),

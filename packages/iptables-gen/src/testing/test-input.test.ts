@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { testInputOf } from './test-input.ts'
 
-it('follows objects and a node that a test changes in place', () => {
+it('follows objects and a node that a test changes in place', async () => {
   const edit = fc.record({ port: fc.constantFrom(80, 81), node: fc.constantFrom('a', 'b') })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(edit), (edits) => {
       const port = { port: 80 }
       const template = { metadata: { labels: { app: 'tea' } } }

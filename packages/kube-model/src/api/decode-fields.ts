@@ -101,7 +101,7 @@ function decodeMessage(object: JsonObject, typeName: string, state: DecodeState)
 function decodeValue(value: Json, expectedType: FieldType, state: DecodeState, mapKey?: string): Json {
   // Bytes are normally a base64 string, but Go also accepts a list of numbers.
   if (expectedType.kind === 'bytes' && Array.isArray(value) && value.every(isByte))
-    return btoa(value.map((byte) => String.fromCharCode(Number(byte))).join(''))
+    return Uint8Array.from(value, Number).toBase64()
   if (!matchesType(value, expectedType)) {
     state.typeErrors.push({ path: [...state.path], mapKey, expectedType, value })
     return state.toStoredForm ? replaceWrongValue(value, expectedType) : value

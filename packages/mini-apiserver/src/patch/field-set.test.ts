@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { collectFieldPaths } from './field-paths.ts'
 import { parseFieldSet, printFieldSet } from './field-set.ts'
@@ -27,13 +27,13 @@ describe('fields as managed fields write them', () => {
     expect(printFieldSet(paths.keys())).toEqual({ 'f:data': { '.': {}, 'f:k': {} } })
   })
 
-  it('reading what was printed gives the same set', () => {
+  it('reading what was printed gives the same set', async () => {
     const word = fc.string({ minLength: 1, maxLength: 3 })
     const object = fc.dictionary(
       word,
       fc.oneof(word, fc.dictionary(word, fc.oneof(word, fc.dictionary(word, word, { minKeys: 1 })), { minKeys: 1 })),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(object, fc.boolean(), (value, withContainers) => {
         const paths = new Set(collectFieldPaths(value, schemalessType, withContainers).keys())
         expect(parseFieldSet(printFieldSet(paths))).toEqual(paths)

@@ -1,5 +1,5 @@
 import type { ApiObject } from '@kubewire/kube-model/internal/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createStorage } from './storage.ts'
 
@@ -81,9 +81,9 @@ describe('storage', () => {
     }).toThrow(TypeError)
   })
 
-  it('the list is in key order after any writes', () => {
+  it('the list is in key order after any writes', async () => {
     const write = fc.tuple(fc.constantFrom('a', 'b', 'c-d', 'c', 'z.y', 'aa'), fc.boolean())
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(write), (writes) => {
         const storage = createStorage()
         const kept = new Set<string>()

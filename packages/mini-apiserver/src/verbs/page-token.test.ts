@@ -1,12 +1,12 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeContinueToken, encodeContinueToken } from './page-token.ts'
 
 const tokenOf = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('base64url')
 
 describe('page tokens', () => {
-  it('come back as they went', () => {
-    fc.assert(
+  it('come back as they went', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1 }), fc.stringMatching(/^[a-z]{1,8}(\/[a-z]{1,8})?\0$/), (version, startKey) => {
         expect(decodeContinueToken(encodeContinueToken({ version, startKey }))).toEqual({ version, startKey })
       }),

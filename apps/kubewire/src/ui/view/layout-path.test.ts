@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Card, cardDefaults, type TraceDiagram } from '../path/path.ts'
 import { layoutDiagram, type PlacedCard } from './layout-path.ts'
@@ -58,12 +58,12 @@ describe('where cards and wires of a path stand', () => {
     expect(ys.get('a')).toBeLessThan(ys.get('b') ?? 0)
   })
 
-  test('no card covers another, at any width', () => {
+  test('no card covers another, at any width', async () => {
     const paths = fc.array(fc.record({ layer: fc.nat(9), isHighlighted: fc.boolean() }), {
       minLength: 1,
       maxLength: 24,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(paths, fc.integer({ min: 300, max: 2000 }), (drafts, width) => {
         const cards = drafts.map(({ layer, isHighlighted }, at) => card(`c${at}`, layer, { isHighlighted }))
         const placed = layoutDiagram({ cards, wires: [] }, width).cards

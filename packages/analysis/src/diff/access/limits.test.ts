@@ -1,6 +1,6 @@
 // `diff` does not pass because it reached a limit.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { deployment, object, policy, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'

@@ -1,5 +1,5 @@
 // The matrix of connections is a shortcut, so it is compared with `explain`.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { deployment, endpointSlice, peer, pod, policy, service } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
@@ -30,7 +30,7 @@ const workloads = [
 const verdicts = { allowed: 'reaches', denied: 'fails', 'partly allowed': 'partly', 'not known': 'unknown' }
 
 it('says for each client and Service what explain says', async () => {
-  const property = fc.asyncProperty(fc.array(spec, { maxLength: 3 }), async (specs) => {
+  const property = fc.property(fc.array(spec, { maxLength: 3 }), async (specs) => {
     const input = toInput([
       ...workloads,
       service('a'),

@@ -1,5 +1,5 @@
 import { snapshotOf } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { localPolicyBlackhole } from './local-policy-blackhole.ts'
 
@@ -43,8 +43,8 @@ const prefixes = fc.array(fc.constantFrom('192.0.2.', '192.0.2.', '2001:db8::', 
   maxLength: 6,
 })
 
-it('names the nodes that it names when each is checked alone', () => {
-  fc.assert(
+it('names the nodes that it names when each is checked alone', async () => {
+  await fc.assert(
     fc.property(prefixes, fc.array(endpoint, { minLength: 1, maxLength: 6 }), (addresses, endpoints) => {
       const droppedOn = (nodes) =>
         localPolicyBlackhole

@@ -1,6 +1,6 @@
 // Tests how the caches of several server blocks share one memory limit.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { queryServer, testServer } from '../../fixtures/ask-corefile.ts'
 import { CacheMemory } from '../../limits/cache-memory.ts'
@@ -93,7 +93,7 @@ it('stays within the limit and answers like a server without a cache', async () 
     waitMs: fc.constantFrom(0, 0, 30_000, 61_000),
   })
   const withoutTtl = (reply) => reply.replace(/ [0-9]+ A /, ' A ')
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 6 }), async (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 6 }), async (steps) => {
     const [cached, direct] = [setUp({ stubs: 2 }), setUp({ stubs: 2, hasCache: false })]
     for (const { zone, prefix, count, waitMs } of steps) {
       cached.world.nowMs += waitMs

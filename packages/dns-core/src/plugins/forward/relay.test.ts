@@ -1,6 +1,6 @@
 // Relaying a response as bytes gives clients the same records as decoding it.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { testServer } from '../../fixtures/ask-corefile.ts'
 import { queryOf } from '../../message/query.ts'
@@ -90,7 +90,7 @@ it.each([
 
 it('relays a corrupted response only if decoding it gives the same result', async () => {
   const edit = fc.tuple(fc.nat(130), fc.oneof(fc.nat(255), fc.nat(60), fc.constant(0xc0)))
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom(...Object.values(samples)),
     fc.array(edit, { minLength: 1, maxLength: 3 }),
     fc.constantFrom(0, 0, 0, 1, 11),

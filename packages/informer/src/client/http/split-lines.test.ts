@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createLineSplitter } from './split-lines.ts'
 
@@ -28,9 +28,9 @@ describe('the line splitter', () => {
     expect(linesOf(Buffer.from(text), cuts)).toEqual({ lines, restBytes })
   })
 
-  it('returns the same lines for any chunk boundaries', () => {
+  it('returns the same lines for any chunk boundaries', async () => {
     const line = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !/[\r\n]/.test(text))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line), fc.array(fc.nat()), (lines, cuts) => {
         const bytes = Buffer.from(lines.map((text) => `${text}\n`).join(''))
         expect(linesOf(bytes, cuts).lines).toEqual(lines)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createListSplitter } from './split-list.ts'
 
@@ -109,13 +109,13 @@ describe('the list splitter', () => {
     expect(read(Buffer.from(text), everyByte(text)), 'byte by byte').toEqual({ items, envelope })
   })
 
-  it('agrees with JSON.parse for any chunk boundaries', () => {
+  it('agrees with JSON.parse for any chunk boundaries', async () => {
     const value = fc.jsonValue({ maxDepth: 3 })
     const item = fc.dictionary(fc.oneof(fc.constantFrom('metadata', 'items', 'a"b', '\\'), fc.string()), value, {
       maxKeys: 4,
     })
     const spaces = fc.constantFrom(undefined, 1)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(item, { maxLength: 6 }),
         fc.array(fc.nat(), { maxLength: 8 }),

@@ -1,5 +1,5 @@
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap } from '../../fixtures/objects.ts'
 import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
@@ -108,8 +108,8 @@ const configurationsOf = ({ baseConfig, outputs, streams }) => [
 ]
 const dataOf = ({ outputs, streams }) => [new Map(outputs.sharedDictData.backends.entries()), streams.tables]
 
-it('EndpointSlice changes alter neither nginx.conf, and give the same data as a fresh start', () => {
-  fc.assert(
+it('EndpointSlice changes alter neither nginx.conf, and give the same data as a fresh start', async () => {
+  await fc.assert(
     fc.property(worlds, fc.array(slices, { minLength: 4, maxLength: 6 }), (world, changes) => {
       const cluster = clusterOf(world)
       const before = configurationsOf(cluster.updatePipeline())

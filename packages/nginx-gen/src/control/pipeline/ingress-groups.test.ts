@@ -1,5 +1,5 @@
 import { keyOf, snapshotOf } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { simpleIngress } from '../../fixtures/sync-objects.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
@@ -174,7 +174,7 @@ it('ingressesSharingHosts() returns the Ingresses that share a host, and onHosts
   ])
 })
 
-it('incremental updates give the same groups as a fresh start, for random changes', () => {
+it('incremental updates give the same groups as a fresh start, for random changes', async () => {
   const keys = fc.constantFrom('shop/a', 'shop/b', 'shop/c', 'shop/d', 'shop-eu/e')
   const annotations = fc.constantFrom({}, {}, {}, sticky, { 'default-backend': 'milk' })
   const options = fc.record({
@@ -188,5 +188,5 @@ it('incremental updates give the same groups as a fresh start, for random change
   const property = fc.property(fc.array(change, { minLength: 6 }), (changes) => {
     expect(grouped(...changes).all).toBe(grouped(changes).all)
   })
-  fc.assert(property, { numRuns: 30, endOnFailure: true })
+  await fc.assert(property, { numRuns: 30, endOnFailure: true })
 })

@@ -2,7 +2,7 @@
 
 import { keyOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap, secret } from '../../fixtures/objects.ts'
 import { pem } from '../../fixtures/pem.ts'
@@ -164,7 +164,7 @@ function aChange(mayBeRejected) {
 
 const apply = (world, { put, remove }) => (put ? world.put(...put) : world.remove(remove))
 
-it('the pipeline matches a full translation of the cluster after each random change', () => {
+it('the pipeline matches a full translation of the cluster after each random change', async () => {
   const flags = fc.constantFrom({}, {}, { maxServerBlocks: 1 })
   const changes = fc.array(aChange(false), { minLength: 8, maxLength: 30 })
   const property = fc.property(flags, changes, (options, all) => {
@@ -179,7 +179,7 @@ it('the pipeline matches a full translation of the cluster after each random cha
     )
     expect(found).toEqual(wanted)
   })
-  fc.assert(property, runs)
+  await fc.assert(property, runs)
 })
 
 it('the pipeline and a full translation report the same for a route with both HostnameOwned and HostnameConflict', () => {
@@ -204,7 +204,7 @@ const step = fc.oneof(
 )
 
 it('nginx ends in the same state as after a fresh start, after random changes, rejections and crashes', async () => {
-  const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 50 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 15, maxLength: 50 }), async (steps) => {
     const world = await new SyncSimulation(gatewayBaseObjects).runUntilIdle()
     for (const one of steps) {
       if (one.calls) await world.run(one.calls)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { findGuilty } from './search.ts'
 
@@ -12,7 +12,7 @@ describe('findGuilty', () => {
   it('finds exactly the bad items among 500, each with its own error, in a bounded number of tests', async () => {
     const bads = fc.uniqueArray(fc.nat(499), { minLength: 1, maxLength: 8 })
     await fc.assert(
-      fc.asyncProperty(bads, async (bad) => {
+      fc.property(bads, async (bad) => {
         const items = Array.from({ length: 500 }, (_, at) => at)
         const { guilty, isResolved, testCount } = await findGuilty(items, 'all', refusing(new Set(bad)))
         expect(new Set(guilty.map(({ item }) => item))).toEqual(new Set(bad))

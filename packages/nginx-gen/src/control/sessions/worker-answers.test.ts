@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap } from '../../fixtures/objects.ts'
 import { SimulatedCluster } from '../../fixtures/sync-cluster.ts'
@@ -100,7 +100,7 @@ it('drops the lookups of a site once every worker has left it or exited', () => 
   expect(answers.size).toBe(0)
 })
 
-it('gives the same decisions after random changes as a freshly started controller', () => {
+it('gives the same decisions after random changes as a freshly started controller', async () => {
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'rules' } }]
   const route = (rule, namespace = 'shop') =>
     httpRoute('web', {
@@ -140,5 +140,5 @@ it('gives the same decisions after random changes as a freshly started controlle
       expect(refusals).toEqual(fresh.ask(sessions).refusals)
     }
   })
-  fc.assert(holds, { numRuns: 2 })
+  await fc.assert(holds, { numRuns: 2 })
 })

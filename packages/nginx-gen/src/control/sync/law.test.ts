@@ -1,7 +1,7 @@
 // Checks the property of test/machine/law.test.ts for the ingress: its I/O fails at random moments while objects
 // change.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { FailingMachine, outageKinds } from '../../fixtures/failing-machine.ts'
 import { secret } from '../../fixtures/objects.ts'
@@ -38,7 +38,7 @@ it('keeps serving through three random outages, reports failed reloads, and catc
     )
     .map(([before, failing, during]) => [...before, ...during.map((one) => ({ ...one, failing }))])
   const history = fc.tuple(round, round, round).map((rounds) => rounds.flat())
-  const property = fc.asyncProperty(history, fc.constantFrom(kept, { ...kept, ...syslog }), async (steps, data) => {
+  const property = fc.property(history, fc.constantFrom(kept, { ...kept, ...syslog }), async (steps, data) => {
     const locked = simpleIngress('locked', { 'auth-type': 'basic', 'auth-secret': 'users' })
     const world = await new FailingMachine([
       ...teaServiceObjects,

@@ -4,7 +4,7 @@
 
 import { deepEqual, type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { configMap, secret } from '../../fixtures/objects.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
@@ -151,14 +151,14 @@ const companions: { readonly [name: string]: string } = {
 const sample = (rows) => (process.env.KUBEWIRE_THOROUGH ? rows : rows.filter((_, index) => index % 24 === 0))
 
 describe('hostile text cannot break out of its argument', () => {
-  it.each(sample(annotations.map(({ names }) => names[0])))('in the annotation %s', (name) => {
+  it.each(sample(annotations.map(({ names }) => names[0])))('in the annotation %s', async (name) => {
     expectHarmless(...payloads.map((value, i) => numbered(i, { [prefix + name]: value })))
     // Repeats the check with a second annotation that activates the first.
     const both = fc.array(fc.tuple(nastyText, fc.constantFrom(...Object.entries(companions))), {
       minLength: 20,
       maxLength: 20,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(both, (rows) => {
         const objects = rows.map(([value, [other, text]], i) =>
           numbered(i, { [prefix + other]: text, [prefix + name]: value }),
@@ -223,7 +223,7 @@ describe('hostile text cannot break out of its argument', () => {
     },
   )
 
-  it('in hosts, paths, and the names of Ingresses, Services, ports and Secrets', () => {
+  it('in hosts, paths, and the names of Ingresses, Services, ports and Secrets', async () => {
     const fields = ['host', 'path', 'serviceName', 'portName', 'secretName', 'name'] as const
     for (const field of fields) {
       for (const annotations of [{}, { [`${prefix}rewrite-target`]: '/x' }, { [`${prefix}use-regex`]: 'true' }]) {
@@ -231,7 +231,7 @@ describe('hostile text cannot break out of its argument', () => {
         expectHarmless(...payloads.map((value, i) => evil({ ...names(i), [field]: value, annotations })))
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...fields), nastyText, (field, value) => expectHarmless(evil({ [field]: value }))),
       { numRuns: process.env.KUBEWIRE_THOROUGH ? 50 : 10 },
     )

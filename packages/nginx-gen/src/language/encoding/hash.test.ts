@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { hashText } from './hash.ts'
 
-it('hashText returns 32 hex digits, which differ for different texts', () => {
-  fc.assert(
+it('hashText returns 32 hex digits, which differ for different texts', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), (a, b) => {
       expect(hashText(a)).toMatch(/^[0-9a-f]{32}$/)
       expect(hashText(a) === hashText(b)).toBe(a === b)

@@ -1,16 +1,16 @@
 // test/ingress/key-material.kernel.ts has the forms of PEM, with nginx as the oracle.
 
 import * as crypto from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { pem } from '../../fixtures/pem.ts'
 import { createKeyMatcher } from './key-matcher.ts'
 import { checkKeyPair } from './key-material.ts'
 import { securityLevelIn } from './security-level.ts'
 
-it('accepts no issuer with a changed character that OpenSSL rejects, whatever it has parsed before', () => {
+it('accepts no issuer with a changed character that OpenSSL rejects, whatever it has parsed before', async () => {
   const cached = createKeyMatcher(crypto)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 28, max: pem.certificate.length - 30 }),
       fc.constantFrom(...'Az9/'),

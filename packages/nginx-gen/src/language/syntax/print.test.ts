@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type Argument,
@@ -72,8 +72,8 @@ describe('round trip', () => {
     tree: fc.array(tie('node'), { maxLength: 4 }),
   }))
 
-  it('a printed tree parses back to the same names and arguments, for arbitrary argument text', () => {
-    fc.assert(
+  it('a printed tree parses back to the same names and arguments, for arbitrary argument text', async () => {
+    await fc.assert(
       fc.property(tree, (wanted) => {
         const { value, problems } = parseConfig(printConfig(wanted))
         expect(problems).toEqual([])

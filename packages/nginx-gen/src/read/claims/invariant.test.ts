@@ -3,7 +3,7 @@
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { extensionRef } from '@kubewire/kube-model/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap, secret } from '../../fixtures/objects.ts'
 import { pem } from '../../fixtures/pem.ts'
@@ -276,12 +276,12 @@ const situations = [false, true].flatMap((hostOwnership) =>
   [true, false].map((validatesAnnotations) => ({ hostOwnership, validatesAnnotations })),
 )
 
-it.each(situations)('a random tenant does not change how the victim is served, with %o', (options) => {
+it.each(situations)('a random tenant does not change how the victim is served, with %o', async (options) => {
   const configMaps = [{}, { 'use-forwarded-headers': 'true', 'custom-http-errors': '404' }].map(settingsConfigMap)
   const alone = configMaps.map((configMap) => served([...victim, configMap], options))
   expect(alone[0].answers.flat().filter((one) => one.outcome?.kind === 'proxy').length).toBeGreaterThan(20)
   const property = fc.property(aTenant(options.hostOwnership), fc.nat(1), (tenant, at) => {
     expect(served([...victim, configMaps[at], ...tenant], options)).toEqual(alone[at])
   })
-  fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 40 : 1, endOnFailure: true })
+  await fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 40 : 1, endOnFailure: true })
 })

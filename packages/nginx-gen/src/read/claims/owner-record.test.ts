@@ -1,7 +1,7 @@
 // Tests host ownership across sequences of changes to a cluster.
 
 import { snapshotOf } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { allDynamicData } from '../../control/sync/pending.ts'
 import { configMap } from '../../fixtures/objects.ts'
@@ -164,7 +164,7 @@ it.each([
   expect(matchGateway(whole.data.routes, 'http', request).matches[0]?.source[1]).toBe(namespace)
 })
 
-it('after random changes, a new controller agrees with the running one, and the record stops changing', () => {
+it('after random changes, a new controller agrees with the running one, and the record stops changing', async () => {
   const change = fc
     .tuple(
       fc.constantFrom('a/one', 'a/two', 'b/one', 'c/one'),
@@ -193,7 +193,7 @@ it('after random changes, a new controller agrees with the running one, and the 
     expect(allDynamicData(started.outputs)).toEqual(allDynamicData(running.outputs))
     expect(cluster.recordHostOwners().recordHostOwners().updatePipeline().outputs.hostOwnersWrite.values()).toEqual([])
   })
-  fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 1 })
+  await fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 1 })
 })
 
 describe('the ConfigMap of host owners', () => {

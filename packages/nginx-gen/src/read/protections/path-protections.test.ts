@@ -1,7 +1,7 @@
 // test/ingress/protections.test.ts checks the results. This file checks the cache.
 
 import { snapshotOf } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { secret } from '../../fixtures/objects.ts'
 import { simpleIngress, snippetSettings } from '../../fixtures/sync-objects.ts'
@@ -25,7 +25,7 @@ const ingresses = [{}, { 'auth-type': 'basic', 'auth-secret': 'users' }, { 'auth
 )
 const servers = [undefined, { snippet: 'satisfy any;' }, { snippet: 'deny all;' }, { clientAuth: { kind: 'denied' } }]
 
-it('gives the result of an empty cache while every input changes', () => {
+it('gives the result of an empty cache while every input changes', async () => {
   const inputs = fc.record({
     features: fc.constantFrom(...ingresses.map(({ features }) => features)),
     path: fc.constantFrom('/a', '/b'),
@@ -33,7 +33,7 @@ it('gives the result of an empty cache while every input changes', () => {
     settings: fc.constantFrom(...allSettings),
     files: fc.constantFrom(undefined, ingresses[1].files),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, ({ settings, files, ...path }) => {
       const uncached = readProtections({ ...path, features: { ...path.features } }, settings, files)
       expect(readProtections(path, settings, files)).toEqual(uncached)

@@ -2,7 +2,7 @@
 // never admits more clients than a valid one would.
 
 import { snapshotOf } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../../control/quarantine/rejected-settings.ts'
 import { configMap, secret } from '../../fixtures/objects.ts'
@@ -92,8 +92,8 @@ it('every annotation in the access group is protective, unless it only adjusts a
   expect(names.filter((name) => !adjusting.some((pattern) => pattern.test(name)))).toEqual([])
 })
 
-it.each(subjects)('an invalid $name fails closed', ({ name, isInvalid, input }) => {
-  fc.assert(
+it.each(subjects)('an invalid $name fails closed', async ({ name, isInvalid, input }) => {
+  await fc.assert(
     fc.property(garbage, fc.boolean(), (text, validatesAnnotations) => {
       fc.pre(isInvalid(text, validatesAnnotations))
       const built = renderShop({ ...base, ...input(text), options: { modules, validatesAnnotations } })

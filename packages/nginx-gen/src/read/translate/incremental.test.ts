@@ -2,7 +2,7 @@
 
 import { type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import { ingress, service, endpointSlice as slice } from '@kubewire/kube-model/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { configMap, secret } from '../../fixtures/objects.ts'
 import { pem } from '../../fixtures/pem.ts'
@@ -89,8 +89,8 @@ const change = fc.oneof(
 )
 
 describe('An incremental translator and renderer', () => {
-  it('give the same output as a fresh translation after every change of a random sequence', () => {
-    fc.assert(
+  it('give the same output as a fresh translation after every change of a random sequence', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 2, maxLength: 14 }), (changes) => {
         const translator = createTranslator(options)
         const renderer = createRenderer()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { incrementalAndFullOutputs } from '../../../fixtures/sync-checks.ts'
 import { SimulatedCluster } from '../../../fixtures/sync-cluster.ts'
@@ -52,7 +52,7 @@ it('a route with both a challenge path and another path gets no challenges for t
   ).toBeUndefined()
 })
 
-it('the pipeline agrees with a full translation while solvers, Ingresses and listeners are added and removed', () => {
+it('the pipeline agrees with a full translation while solvers, Ingresses and listeners are added and removed', async () => {
   const objects = [
     simpleIngress('team/a'),
     simpleIngress('team/a', { 'ssl-ciphers': 'HIGH' }),
@@ -71,6 +71,9 @@ it('the pipeline agrees with a full translation while solvers, Ingresses and lis
     const cluster = new SimulatedCluster(gatewayBaseObjects)
     for (const [verb, object] of changes) answers.add(answering(cluster[verb](object)))
   })
-  fc.assert(property, { seed: Number(process.env.KUBEWIRE_SEED ?? 1), numRuns: process.env.KUBEWIRE_THOROUGH ? 10 : 1 })
+  await fc.assert(property, {
+    seed: Number(process.env.KUBEWIRE_SEED ?? 1),
+    numRuns: process.env.KUBEWIRE_THOROUGH ? 10 : 1,
+  })
   expect(answers.size).toBeGreaterThan(1)
 })

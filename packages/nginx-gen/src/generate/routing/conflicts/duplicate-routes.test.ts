@@ -1,5 +1,5 @@
 import { printProblem } from '@kubewire/kube-model'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { SimulatedCluster, simulatedOptions } from '../../../fixtures/sync-cluster.ts'
 import { gateway, gatewayBaseObjects, httpRoute } from '../../../fixtures/sync-objects.ts'
@@ -55,7 +55,7 @@ it.each([
   expect(warningsOf(new SimulatedCluster([...gatewayBaseObjects, ...routes]))).toHaveLength(count)
 })
 
-it('gives the same warnings in the pipeline while routes change', () => {
+it('gives the same warnings in the pipeline while routes change', async () => {
   const edit = fc.record({
     name: fc.constantFrom('a', 'b', 'c'),
     minute: fc.integer({ min: 0, max: 2 }),
@@ -75,5 +75,5 @@ it('gives the same warnings in the pipeline while routes change', () => {
       ).toEqual(warningsOf(cluster).map(printProblem).sort())
     }
   })
-  fc.assert(property, { numRuns: 15 })
+  await fc.assert(property, { numRuns: 15 })
 })

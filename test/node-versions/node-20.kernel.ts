@@ -1,3 +1,0 @@
-import { describeMainJobs } from './main-jobs.ts'
-
-describeMainJobs(20)

@@ -1,2 +1,0 @@
-/** Where the set-up installs a major version of Node. */
-export declare function nodeProgram(major: number): string
