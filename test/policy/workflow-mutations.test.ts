@@ -9,7 +9,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
-import { groupBy } from '@kubewire/kube-model'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Seeded } from '../differential/seeded.ts'
 import { forSeeds } from './for-seeds.ts'
@@ -22,7 +21,7 @@ import { absentKinds, application, seededCluster } from './workflow/seeded-clust
 const perCategory = Number(process.env['KUBEWIRE_MUTATIONS'] ?? 2)
 
 function sample(mutations, random: Seeded) {
-  return [...groupBy(mutations, ({ category }) => category).values()].flatMap((group) =>
+  return [...Map.groupBy(mutations, ({ category }) => category).values()].flatMap((group) =>
     group
       .map((mutation) => ({ mutation, order: random.next() }))
       .sort((a, b) => a.order - b.order)

@@ -3,7 +3,7 @@
 
 import { ArgumentError } from '@kubewire/analysis/errors'
 import { parseFlags, printFlags } from '@kubewire/daemon-kit'
-import { escapeLine, groupBy, isOneEditAway, quoteFound } from '@kubewire/kube-model'
+import { escapeLine, isOneEditAway, quoteFound } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
 import type { CliCommand } from './command.ts'
 import { type CommandEntry, commands } from './commands/registry.ts'
@@ -173,7 +173,7 @@ async function printCommandHelp(entry: CommandEntry, command: CliCommand): Promi
   // objects of the tables above, so a flag's daemon is found by object identity. It is undefined for other flags.
   const daemonOf = (flag: unknown): string | undefined =>
     Object.entries(daemonFlags).find(([, table]) => Object.values(table).includes(flag))?.[0]
-  const groups = groupBy(Object.entries(command.flags), ([, flag]) => daemonOf(flag))
+  const groups = Map.groupBy(Object.entries(command.flags), ([, flag]) => daemonOf(flag))
   const list = (title: string, daemon?: string): readonly string[] =>
     groups.has(daemon) ? [title, printFlags(Object.fromEntries(groups.get(daemon) ?? []), pflagSyntax)] : []
   return [

@@ -12,7 +12,7 @@
 //     nat PREROUTING rule 1
 //       nat PREROUTING KUBE-SERVICES rule 3
 
-import { type Explanation, groupBy, joinHostPort, type ObjectRef } from '@kubewire/kube-model'
+import { type Explanation, joinHostPort, type ObjectRef } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
 import { describeOutcome, describeOutcomes, printDestination } from './explain-outcomes.ts'
 import { matchDefinition } from './match/registry.ts'
@@ -64,7 +64,7 @@ function buildLinesFrom(outcomes: readonly Outcome[], start: number): Explanatio
 /** Returns one line for each different step that the paths take at `index`, with the rest of the path below it. */
 function buildForkLines(outcomes: readonly Outcome[], index: number): ExplanationLine[] {
   const lines: ExplanationLine[] = []
-  for (const [step, members] of groupBy(outcomes, ({ steps }) => steps[index])) {
+  for (const [step, members] of Map.groupBy(outcomes, ({ steps }) => steps[index])) {
     if (step === undefined) {
       // These paths have no more steps, so print their results.
       for (const outcome of members) lines.push({ explanation: explainResult(outcome) })

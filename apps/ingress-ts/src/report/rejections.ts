@@ -1,7 +1,7 @@
 // Completes the log and Event messages about a rejected Ingress with what nginx serves in its place. Validation cannot
 // say that, because it runs before the controller decides whether to keep serving the Ingress's last good version.
 
-import { groupBy, objectKey, type Problem, printRef } from '@kubewire/kube-model'
+import { objectKey, type Problem, printRef } from '@kubewire/kube-model'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 
 /**
@@ -20,7 +20,7 @@ export function explainRejections(problems: readonly Problem[], { outputs }: Pip
     // The text of a rejection guesses the effect on other Ingresses, which `outcome` knows.
     return { ...problem, fallback: `${effect === 'rejects' ? 'the Ingress is rejected' : fallback}; ${outcome}` }
   }
-  const byField = groupBy(problems, ({ object, path }) => `${printRef(object)} ${path}`)
+  const byField = Map.groupBy(problems, ({ object, path }) => `${printRef(object)} ${path}`)
   return [...byField.values()].flatMap((fieldProblems) => {
     const rejection = fieldProblems.find(({ effect }) => effect === 'rejects')
     if (rejection === undefined) return fieldProblems.map(appendWhatIsServed)

@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import { failingSections, printObjectRef } from '@kubewire/analysis/internal'
-import { deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject } from '@kubewire/kube-model'
 import { isDirectory, type RepositoryConfig } from '@kubewire/manifests/internal'
 import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
 import { defaultAcceptedFile, isConflicted, writeAcceptedFile } from '../input/accepted-file.ts'
@@ -107,7 +107,7 @@ const routingOf = ({ metadata, ...fields }: KubeObject = {}): unknown => [metada
 /** Returns the Ingresses and routes with differing definitions, if the input's directories repeat each other's objects. */
 function conflictingRoutesOf({ objects, directories }: Input): readonly string[] {
   const routes = directories ? objects.filter(({ kind = '' }) => /^(?:Ingress|\w+Route)$/.test(kind)) : []
-  return [...groupBy(routes, printObjectRef)].flatMap(([ref, copies]) =>
+  return [...Map.groupBy(routes, printObjectRef)].flatMap(([ref, copies]) =>
     copies.every((copy) => deepEqual(routingOf(copy), routingOf(copies[0]))) ? [] : ref,
   )
 }

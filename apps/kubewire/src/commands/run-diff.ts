@@ -9,7 +9,7 @@
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
 import { fitMarkdown, isUnreadableInput, summaryBytes, titledListLines } from '@kubewire/analysis/internal'
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import type { DiffSides, SideFlagValues } from '../input/diff-sides.ts'
 import { withEnvironmentFlags } from '../input/environment-values.ts'
@@ -150,7 +150,7 @@ function mergedLines<Result>(
   select: (result: Result) => readonly string[],
 ): readonly string[] {
   const all = results.flatMap(({ name, result }) => select(result).map((line) => ({ name, line })))
-  return [...groupBy(all, ({ line }) => line)].map(([line, occurrences]) => {
+  return [...Map.groupBy(all, ({ line }) => line)].map(([line, occurrences]) => {
     const names = occurrences.map(({ name }) => name)
     return names[0] === undefined ? line : `in ${names.join(', ')}: ${line}`
   })

@@ -2,7 +2,7 @@
 // accepted changes of `kubewire diff`. Both are sorted lists of entries. An entry matches one finding with the same
 // key, a string that the caller derives from the finding.
 import { printJson } from '@kubewire/analysis/internal'
-import { compareText, groupBy } from '@kubewire/kube-model'
+import { compareText } from '@kubewire/kube-model'
 import { printYaml } from '@kubewire/kube-model/manifest'
 import { writeTextFile } from '../output/write-file.ts'
 
@@ -14,9 +14,9 @@ export function matchEntries<T>(
   keyOf: (item: T) => string,
   keys: readonly string[],
 ): ReadonlySet<T> {
-  const listed = groupBy(keys, (key) => key)
+  const listed = Map.groupBy(keys, (key) => key)
   const matched = new Set<T>()
-  for (const [key, group] of groupBy(items, keyOf)) {
+  for (const [key, group] of Map.groupBy(items, keyOf)) {
     const timesListed = listed.get(key)?.length ?? 0
     for (const item of group.slice(0, timesListed)) matched.add(item)
   }

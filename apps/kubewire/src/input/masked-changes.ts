@@ -9,7 +9,6 @@
 import { join, relative, resolve } from 'node:path'
 import { diff, type Input } from '@kubewire/analysis'
 import { type EditedField, failingSections, findEditedFields } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
 import {
   buildExclusionFilter,
   controllerOptionsIn,
@@ -99,7 +98,7 @@ function findCandidates(
   const { config } = oldSide
   const isExcluded = buildExclusionFilter(config)
   const layerings = pairs.flatMap((pair) => layeringsOf(pair, config))
-  const byChartAndValues = groupBy(layerings, ({ chart, valuesFiles }) => JSON.stringify([chart, valuesFiles]))
+  const byChartAndValues = Map.groupBy(layerings, ({ chart, valuesFiles }) => JSON.stringify([chart, valuesFiles]))
   return [...byChartAndValues.values()].flatMap((sameLayerings): Candidate[] => {
     const [layering] = sameLayerings
     if (layering === undefined || isDeployedAsIs(layering, config)) return []

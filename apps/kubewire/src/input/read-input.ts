@@ -4,7 +4,7 @@
 
 import type { Input } from '@kubewire/analysis'
 import { describeSkipped, isAnalysedKind, selectInput } from '@kubewire/analysis/internal'
-import { groupBy, type KubeObject, snapshotKinds } from '@kubewire/kube-model'
+import { type KubeObject, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import {
   type ChartApis,
@@ -176,7 +176,7 @@ export async function readFiles(
 // Returns a note that counts the ignored objects by kind. If a kind has the same name as one that kubewire reads, its
 // apiVersion is added to tell them apart.
 function ignoredKindsNote(objects: readonly KubeObject[]): readonly string[] {
-  const kinds = groupBy(objects, ({ apiVersion, kind = '' }) =>
+  const kinds = Map.groupBy(objects, ({ apiVersion, kind = '' }) =>
     Object.hasOwn({ ...snapshotKinds, ...gatewayKinds }, kind) ? `${kind} of ${apiVersion}` : kind,
   )
   return kinds.size === 0

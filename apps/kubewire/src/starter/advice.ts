@@ -6,7 +6,6 @@
 import { resolve } from 'node:path'
 import type { Input, Skipped } from '@kubewire/analysis'
 import { listPublications, networkingKindsIn, resolveCluster, titledListLines } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
 import {
   controllerOptionsIn,
   createFileIndex,
@@ -35,7 +34,7 @@ function adviceOnUnreadFiles(config: RepositoryConfig, inputs: readonly Input[])
   const readPaths = inputs.flatMap((input) => input.readPaths ?? [])
   const anyPath = (): boolean => true
   const unread = createFileIndex(config).findUnreadFiles(readPaths, anyPath).filter(mayAffectNetworking)
-  return [...groupBy(unread, whyUnread)].flatMap(([reason, files]) => {
+  return [...Map.groupBy(unread, whyUnread)].flatMap(([reason, files]) => {
     const paths = files.map(({ id }) => id)
     return titledListLines(`in no environment, since ${reason}`, paths)
   })

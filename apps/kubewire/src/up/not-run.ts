@@ -1,6 +1,6 @@
 // Describes the objects of the user's files that the demo stores, but does not act on.
 
-import { groupBy, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
+import { type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
@@ -27,7 +27,7 @@ export function describeNotRun(objects: readonly KubeObject[]): readonly string[
   const otherIngresses = [...ingresses].filter((ingress) => !servesIngressClass(classOf(ingress)))
   const otherGateways = [...gateways].filter(({ spec }) => !servesGatewayClass(spec?.gatewayClassName))
   return [
-    ...[...groupBy(unused, ({ kind }) => kind)].flatMap(([kind, group]) =>
+    ...[...Map.groupBy(unused, ({ kind }) => kind)].flatMap(([kind, group]) =>
       linesFor(kind === 'NetworkPolicy' ? 'enforce NetworkPolicy' : `run ${kind}`, group),
     ),
     ...linesFor('give a LoadBalancer Service an external address', pending),

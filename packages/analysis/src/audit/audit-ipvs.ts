@@ -3,7 +3,7 @@
 
 import { parseConfiguration, withDefaults } from '@kubewire/iptables-gen/config'
 import { listIpvsMigrationNotes, loopbackNodePortWarnings } from '@kubewire/iptables-gen/internal'
-import { type ConfigMap, groupBy, type KubeObject, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
+import { type ConfigMap, type KubeObject, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { markdownRow } from '../report/escape.ts'
 
 /**
@@ -112,7 +112,7 @@ function configurationProblems(
 
 /** Prints one Markdown table of changes for each configuration. */
 export function printIpvsAudit(entries: readonly IpvsEntry[]): string {
-  return [...groupBy(entries, ({ object }) => printRef(object))]
+  return [...Map.groupBy(entries, ({ object }) => printRef(object))]
     .map(([objectName, objectEntries]) =>
       [
         '# Leaving IPVS mode',

@@ -2,7 +2,7 @@
 // that each affects, because a user who migrates away must configure the behaviour explicitly or lose it.
 // Source: ingress-nginx 1.15 defaults, controller and template.
 
-import { groupBy, type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
 import { listHostClaims } from '@kubewire/nginx-gen/internal'
 
@@ -96,7 +96,7 @@ function ingressesSharingHosts(acceptedIngresses: readonly Ingress[]): ObjectRef
     for (const { name, source } of listHostClaims(ingress))
       if (source !== 'tls') claims.push({ host: name, object: refOf(ingress, 'Ingress') })
   }
-  return [...groupBy(claims, ({ host }) => host).values()].flatMap((claimsOfHost) => {
+  return [...Map.groupBy(claims, ({ host }) => host).values()].flatMap((claimsOfHost) => {
     const objects = claimsOfHost.map(({ object }) => object)
     const namespaces = new Set(objects.map(({ namespace }) => namespace))
     return namespaces.size > 1 ? objects : []

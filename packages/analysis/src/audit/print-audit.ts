@@ -2,7 +2,7 @@
 // to ingress-ts (this project's controller) or to Gateway API. Each entry is one object's use of an annotation, a
 // ConfigMap key or an implicit behaviour of ingress-nginx.
 
-import { groupBy, printRef, quoteFound } from '@kubewire/kube-model'
+import { printRef, quoteFound } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
 import type { AuditEntry, SupportStatus } from './audit-entry.ts'
 
@@ -59,7 +59,7 @@ function isRisky({ risk }: AuditEntry): boolean {
 /** Prints one titled table. Entries with the same name, status and description share a row. */
 function printSection(title: string, entries: readonly AuditEntry[]): string {
   if (entries.length === 0) return `## ${title}\n\nNone.\n`
-  const groups = groupBy(entries, ({ name, here, detail }) => JSON.stringify([name, here, detail]))
+  const groups = Map.groupBy(entries, ({ name, here, detail }) => JSON.stringify([name, here, detail]))
   const rows = [...groups.values()].map((group) => printRow(group))
   return [
     `## ${title}`,

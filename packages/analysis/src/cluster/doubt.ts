@@ -1,6 +1,6 @@
 // Defines `Doubt`, and the doubts about single objects that all kinds of traffic share.
 
-import { groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hasAllOfKind } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
@@ -47,7 +47,7 @@ export function notInInput({ isCluster }: Input, object: MissingObject): Require
 }
 
 const rejectionsOf = memoizeByIdentity((problems: Input['problems']) =>
-  groupBy(
+  Map.groupBy(
     // The message quotes the value. A placeholder in it is substituted before the object is applied.
     problems.filter(({ code, message }) => code === 'CLI_REFUSED' && !placeholderPattern.test(message)),
     ({ object }) => printRef(object),

@@ -2,7 +2,7 @@
 // and the one that Kubewire generates from the same objects. It reuses the code of `kubewire diff` to choose the
 // requests and classify the differences, with ingress-nginx as the "before" side.
 
-import { groupBy, keyOf } from '@kubewire/kube-model'
+import { keyOf } from '@kubewire/kube-model'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import {
   type LuaPort,
@@ -280,7 +280,7 @@ function simulateHost(samples: HostRequests, simulators: Simulators): readonly S
       // `diff` expects one result for each Ingress class or Gateway. Here there is only one, so its name is empty.
       return new Map([['', [result.accessPath]]])
     }
-  const findings = groupBy(
+  const findings = Map.groupBy(
     classifyHost(samples, [recordingEvaluator(simulators.running), recordingEvaluator(simulators.kubewire)], {
       reportsChangedDenials: true,
     }),

@@ -1,7 +1,7 @@
 // The result that `dns compare`, `proxy compare` and `ingress compare` share. Each command runs samples (queries,
 // packets or requests) against a running program or its output, and against Kubewire with the same objects.
 
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
 import { buildUpgradeAdvice, type UpgradeAdvice } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
@@ -133,7 +133,7 @@ export function buildComparison(
 
 function groupByCause(disagreements: readonly Disagreement[]): readonly CauseGroup[] {
   const groups: CauseGroup[] = []
-  for (const members of groupBy(
+  for (const members of Map.groupBy(
     disagreements,
     ({ cause, known, isCorrection }) => `${cause} ${known} ${isCorrection}`,
   ).values()) {

@@ -1,7 +1,7 @@
 // Recognizes the differences in which ingress-ts corrects a bug of ingress-nginx. `kubewire ingress compare` lists them,
 // but does not fail for them.
 
-import { groupBy, type Ingress, type IngressPath } from '@kubewire/kube-model'
+import type { Ingress, IngressPath } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { acmeChallengePath, compareIngresses } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../cluster/controllers.ts'
@@ -76,7 +76,7 @@ const rulesByHost = memoizeByIdentity((controller: InferredController) => {
       (http?.paths ?? []).map((path) => ({ ...path, host, ingress, isOfCanary })),
     )
   })
-  return groupBy(rules, ({ host }) => host)
+  return Map.groupBy(rules, ({ host }) => host)
 })
 
 function isChangedBySolver(rules: readonly HostRule[], { runningResult, kubewireResult }: ResultPair): boolean {

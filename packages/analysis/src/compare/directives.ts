@@ -2,7 +2,6 @@
 // ingress-nginx with Kubewire. Every directive is compared unless this file excludes it, including those from snippets
 // and custom templates.
 
-import { groupBy } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
@@ -64,7 +63,7 @@ const isTreatedAsAbsent = memoizeByIdentity((node: SourceNode) =>
  */
 export function normalizedDirectivesAt(levels: BlockLevels): DirectiveValues {
   const comparedLevels = levels.map(comparedDirectivesIn)
-  const entries = [...groupBy(comparedLevels.flat(), ({ name }) => name)]
+  const entries = [...Map.groupBy(comparedLevels.flat(), ({ name }) => name)]
     .flatMap(([name, all]) =>
       /^(?:more_|modsecurity_rules)/.test(name) ? all : effectiveDirectives(comparedLevels, name),
     )
@@ -73,7 +72,7 @@ export function normalizedDirectivesAt(levels: BlockLevels): DirectiveValues {
   // Join the values of a repeated directive. Some of Kubewire's variables have the prefix `kubewire_`, which is removed
   // so that the names are comparable.
   const directives = new Map<string, string>()
-  for (const [name, repetitions] of groupBy(entries, ([name]) => name)) {
+  for (const [name, repetitions] of Map.groupBy(entries, ([name]) => name)) {
     const values = new Set(repetitions.map(([, value]) => value.replaceAll('$kubewire_', '$')))
     directives.set(name, [...values].sort().join('; '))
   }

@@ -3,7 +3,7 @@
 // sample's `question` is its text, its `subject` is the host or Service that it is addressed to, and `running` and
 // `kubewire` are the two results.
 
-import { escapeLine, groupBy } from '@kubewire/kube-model'
+import { escapeLine } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
 import { printUpgradeAdvice } from '../versions/running-version.ts'
 import type { CauseGroup, ComparedSample, Comparison } from './comparison.ts'
@@ -48,12 +48,12 @@ function subjectOf({ subject, question }: ComparedSample): string {
 }
 
 function firstPerSubject(samples: readonly ComparedSample[]): readonly ComparedSample[] {
-  return [...groupBy(samples, subjectOf).values()].flatMap((group) => group.slice(0, 1))
+  return [...Map.groupBy(samples, subjectOf).values()].flatMap((group) => group.slice(0, 1))
 }
 
 /** Merges samples that have the same pair of results into one example, which names the others. */
 function mergeEqualResults(samples: readonly ComparedSample[]): readonly ComparedSample[] {
-  const byResults = groupBy(samples, ({ running, kubewire }) => `${running}\n${kubewire}`)
+  const byResults = Map.groupBy(samples, ({ running, kubewire }) => `${running}\n${kubewire}`)
   const merged: ComparedSample[] = []
   for (const [first, ...others] of byResults.values()) {
     if (first === undefined) continue

@@ -4,7 +4,7 @@
 // these fields, because the text of the report does not identify a change exactly. For example, two different nginx
 // snippets produce the same line in the report.
 
-import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { nginxAnnotationPrefix } from '../engine/ingress/ingress-rules.ts'
 import { isAnalysedKind } from '../input/api-versions.ts'
@@ -47,7 +47,10 @@ export function findEditedFields(before: Input, after: Input): readonly EditedFi
     // which are handled above, the user's list must not hide changes to them.
     return [...releaseFields, ...(isAnalysedKind(object) ? tuningAnnotations : harmlessValues)]
   }
-  const [oldByName, newByName] = [groupBy(before.objects, printObjectRef), groupBy(after.objects, printObjectRef)]
+  const [oldByName, newByName] = [
+    Map.groupBy(before.objects, printObjectRef),
+    Map.groupBy(after.objects, printObjectRef),
+  ]
   const objectEdits = [...new Map([...oldByName, ...newByName])].flatMap(([name, definitions]) => {
     const digestsOf = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
@@ -89,8 +92,8 @@ export function findEditedValues(
   // The empty path represents the whole content, which can never be declared harmless.
   const isHarmless = (path: string): boolean =>
     path !== '' && harmless.some((pattern) => matchesPathSuffix(path, pattern))
-  const oldByName = groupBy(before, ([name]) => name)
-  const newByName = groupBy(after, ([name]) => name)
+  const oldByName = Map.groupBy(before, ([name]) => name)
+  const newByName = Map.groupBy(after, ([name]) => name)
   return [...new Set([...oldByName.keys(), ...newByName.keys()])].flatMap((name) => {
     const [oldDefinitions, newDefinitions] = [oldByName.get(name) ?? [], newByName.get(name) ?? []]
     const longerList = oldDefinitions.length > newDefinitions.length ? oldDefinitions : newDefinitions

@@ -5,7 +5,7 @@
 // that filters by client address lists its source `ranges`. A client is *admitted* if its request is routed to a
 // Service.
 
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { printRemedy } from '../cluster/remedy.ts'
 import { uniqueByJsonKey } from '../diff/samples/clients.ts'
@@ -95,7 +95,7 @@ interface Gap {
 const causeOf = ({ cause, hops, summary }: Diagnosis): string => cause?.message ?? decidingHop(hops)?.what ?? summary
 
 function printGaps(gaps: readonly Gap[]): string[] {
-  return [...groupBy(gaps, ({ cause }) => cause).values()].flatMap(([first, ...others]) => {
+  return [...Map.groupBy(gaps, ({ cause }) => cause).values()].flatMap(([first, ...others]) => {
     const urls = others.map(({ url }) => url).filter((url) => url !== first?.url)
     return `${first?.note}${urls.length > 0 ? `; other URLs with this cause: ${printCountAndNames(urls)}` : ''}`
   })

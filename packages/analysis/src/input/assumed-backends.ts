@@ -1,7 +1,7 @@
 // Adds placeholders for the Services that routes name but the input lacks, and for their ReferenceGrants, so that a
 // simulated request gets as far as the access checks of its rule.
 
-import { groupBy, keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
+import { keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayGroup } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { gatewayRoutesOf } from './gateway-input.ts'
@@ -24,7 +24,7 @@ export const withAssumedRouteBackends: (input: Input) => Input = memoizeByIdenti
       ),
   )
   if (missing.length === 0) return input
-  const assumed = [...groupBy(missing, keyOf).values()].map((references): Service => {
+  const assumed = [...Map.groupBy(missing, keyOf).values()].map((references): Service => {
     const ports = [...new Set(references.map(({ port }) => port))].map((port) => ({ name: `port-${port}`, port }))
     return { apiVersion: 'v1', kind: 'Service', metadata: references[0]?.metadata ?? {}, spec: { ports } }
   })

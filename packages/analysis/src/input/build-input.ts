@@ -2,7 +2,7 @@
 // what a cluster would add, and reports duplicate objects. If several directories define the same object, the result
 // also offers one `Input` for each directory, which is built in the same way.
 
-import { deepEqual, groupBy, type Problem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { deepEqual, type Problem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { parseFieldPath } from '@kubewire/kube-model/internal'
@@ -39,13 +39,13 @@ export function buildInput(
   const others = parsedObjects.filter(({ object }) => !isAnalysedKind(object))
   // The last entry of a name wins, so an analysed object hides a custom resource of the same kind and name.
   const byName = new Map([...others, ...analysed].map((one) => [printedRefOf(one), one]))
-  const duplicateGroups = [...groupBy(analysed, printedRefOf).values()].filter((copies) => copies.length > 1)
+  const duplicateGroups = [...Map.groupBy(analysed, printedRefOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...sharedObjects, ...analysed].map(({ object }) => object))
 
   // If two directories define the same object, they are taken to be different environments, such as staging and
   // production, and the result also offers one input per directory. A repeated Namespace object does not count.
   const hasEnvironments = duplicateGroups.some(
-    (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
+    (copies) => copies[0]?.object.kind !== 'Namespace' && Map.groupBy(copies, directoryAt).size > 1,
   )
   // The inputs of the directories are built on first use.
   let directoryInputs: readonly Input[] | undefined
@@ -72,7 +72,7 @@ function splitByDirectory(
   parsedObjects: readonly ObjectInDirectory[],
   shared: readonly ObjectInDirectory[],
 ): readonly Input[] {
-  return [...groupBy(parsedObjects, directoryAt)].map(([directory, part]) => {
+  return [...Map.groupBy(parsedObjects, directoryAt)].map(([directory, part]) => {
     const cluster = part[0]?.cluster
     const usesGatewayApi = part.some(({ object }) => gatewayKindOf(object))
     const sharedObjects = usesGatewayApi ? shared.filter((one) => one.directory !== directory) : []
@@ -88,7 +88,7 @@ function splitByDirectory(
 function sharedGatewayObjects(analysed: readonly ObjectInDirectory[]): readonly ObjectInDirectory[] {
   const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']
   const candidates = analysed.filter(({ object }) => kinds.includes(object.kind ?? ''))
-  return [...groupBy(candidates, printedRefOf).values()].flatMap(([first, ...rest]) =>
+  return [...Map.groupBy(candidates, printedRefOf).values()].flatMap(([first, ...rest]) =>
     first !== undefined && rest.every(({ object }) => deepEqual(object, first.object)) ? first : [],
   )
 }

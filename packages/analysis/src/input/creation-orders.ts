@@ -2,15 +2,7 @@
 // depends on them. When two Ingresses or routes conflict, the older one wins. Manifests have no timestamps, so offline
 // the names break the tie, and a real cluster may choose differently. An object without a timestamp is called undated.
 
-import {
-  compareText,
-  creationTimeMs,
-  groupBy,
-  type Ingress,
-  type KubeObject,
-  keyOf,
-  snapshotOf,
-} from '@kubewire/kube-model'
+import { compareText, creationTimeMs, type Ingress, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewayRoute, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { listHostClaims } from '@kubewire/nginx-gen/internal'
@@ -39,7 +31,7 @@ export function undatedContenders(input: Input, host: string): readonly Contende
       .flatMap((name) => contendersByHost(input).get(name) ?? [])
       .map(({ contender }) => contender),
   )
-  return [...groupBy(all, ({ object }) => object.kind === 'Ingress').values()]
+  return [...Map.groupBy(all, ({ object }) => object.kind === 'Ingress').values()]
     .filter((group) => group.length > 1 && group.some(({ object }) => isUndated(object)))
     .flat()
 }
@@ -52,7 +44,7 @@ export function undatedContenders(input: Input, host: string): readonly Contende
 export function otherCreationOrders(input: Input, host: string): readonly Input[] {
   const contenders = undatedContenders(input, host)
   if (contenders.length === 0) return []
-  const byPath = groupBy(
+  const byPath = Map.groupBy(
     contenders.flatMap(({ object, pathKeys }) => [...new Set(pathKeys)].map((path) => ({ object, path }))),
     ({ path }) => path,
   )
@@ -90,7 +82,7 @@ function routeContender(route: GatewayRoute): Contender {
 }
 
 const contendersByHost = memoizeByIdentity((input: Input) =>
-  groupBy(
+  Map.groupBy(
     contendersIn(input).flatMap((contender) => contender.hosts.map((host) => ({ host, contender }))),
     ({ host }) => host,
   ),

@@ -1,7 +1,6 @@
 // Formats the notes in which commands such as `audit` and `diff` tell the user which files and objects were skipped
 // while reading manifests.
 
-import { groupBy } from '@kubewire/kube-model'
 import type { Skipped, SkipReason } from './input.ts'
 
 const descriptions: { readonly [reason in SkipReason]: string } = {
@@ -21,7 +20,7 @@ const descriptions: { readonly [reason in SkipReason]: string } = {
 
 /** Returns one line for each skip reason, with the count and the first `limit` names. */
 export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonly string[] {
-  return [...groupBy(skipped, ({ reason }) => reason)].map(([reason, items]) => {
+  return [...Map.groupBy(skipped, ({ reason }) => reason)].map(([reason, items]) => {
     const names = items.map(({ name, why }) => {
       // `why` is the item's own error message. To keep the line short, only the first item shows it. A `limit` above
       // the default of 3, as with `--verbose`, asks for detail, so every item shows its message.

@@ -2,7 +2,6 @@
 // contain Pods, so most are inferred from Pod templates. pod-index.ts indexes the result.
 
 import {
-  groupBy,
   type Ip,
   type KubeObject,
   type Labels,
@@ -46,7 +45,7 @@ export function buildKnownPods(inputObjects: readonly KubeObject[]): readonly Kn
   const podSources = [...objects.values()].filter((object) => !(hasPods && isWorkloadFromCluster(object)))
   // `assumedPods` returns the real Pods and those inferred from workloads, which it places on the Nodes. A Pod's
   // `origin` is the `printRef` of the object that defines it, like the keys of `objects`.
-  const podsByOrigin = groupBy(assumedPods(podSources), ({ origin }) => origin)
+  const podsByOrigin = Map.groupBy(assumedPods(podSources), ({ origin }) => origin)
   return [...objects].flatMap(([key, object]): readonly KnownPod[] => {
     const template = templateOf(object)
     if (template === undefined) return []

@@ -1,6 +1,5 @@
 // Finds the items of a list by key, so that a simulated request need not scan every route, host or Service.
 
-import { groupBy } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 
 /** Returns the items that have any of the keys, each once and in their original order. */
@@ -9,7 +8,7 @@ export type Lookup<T> = (items: Iterable<T> & object, keys: readonly string[]) =
 /** Creates a lookup that indexes each list on first use. The list must not be mutated afterwards. */
 export function createLookup<T>(keysOf: (item: T) => readonly string[]): Lookup<T> {
   const indexOf = memoizeByIdentity((items: Iterable<T> & object) =>
-    groupBy(
+    Map.groupBy(
       [...items].flatMap((item, order) => {
         const entry = { item, order }
         return keysOf(item).map((key) => ({ key, entry }))

@@ -1,7 +1,7 @@
 // Creates placeholders for the Gateways that routes refer to but that are not among the analysed objects. Called by
 // spec-gateways.ts before it works out which routes attach.
 
-import { groupBy, refOf } from '@kubewire/kube-model'
+import { refOf } from '@kubewire/kube-model'
 import {
   type Gateway,
   type GatewayRoute,
@@ -21,7 +21,7 @@ export function buildPlaceholderGateways(
   const references = routes
     .flatMap(gatewayReferencesOf)
     .filter(({ name, namespace }) => gateways?.get(name, namespace) === undefined)
-  const byGateway = groupBy(references, ({ name, namespace }) => `${namespace}/${name}`)
+  const byGateway = Map.groupBy(references, ({ name, namespace }) => `${namespace}/${name}`)
   return [...byGateway.values()].map(placeholderGateway)
 }
 
@@ -45,7 +45,7 @@ function gatewayReferencesOf(route: GatewayRoute): readonly GatewayParentRef[] {
 /** Builds a Gateway from the parentRefs that name it, with one listener for each section name, or protocol and port. */
 function placeholderGateway(references: readonly GatewayParentRef[]): Gateway {
   const { name = '', namespace = '' } = references[0] ?? {}
-  const byListenerName = groupBy(
+  const byListenerName = Map.groupBy(
     references,
     ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
   )

@@ -2,7 +2,6 @@
 // It also detects a typo in a selector's labels.
 
 import {
-  groupBy,
   isOneEditAway,
   type KubeObject,
   type LabelSelector,
@@ -25,7 +24,7 @@ export interface PodIndex {
 /** Returns the Pod index for a list of objects. The result is cached. */
 export const podIndex: (objects: readonly KubeObject[]) => PodIndex = memoizeByIdentity((inputObjects) => {
   const all = buildKnownPods(inputObjects)
-  const byNamespace = groupBy(all, ({ namespace }) => namespace)
+  const byNamespace = Map.groupBy(all, ({ namespace }) => namespace)
   const byLabel = podsByLabel(all)
   // A `hostNetwork` Pod has its node's address, which does not identify it.
   const byAddress = new Map(

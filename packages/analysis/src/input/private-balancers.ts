@@ -1,7 +1,7 @@
 // The settings that make a load balancer private or public. Each key and value comes from its provider's documentation,
 // or from "Internal load balancer" in the Kubernetes documentation of Services. The patterns of access.ts are only signs.
 
-import { groupBy, type Ingress, type IngressClass, type KubeObject, type Service } from '@kubewire/kube-model'
+import type { Ingress, IngressClass, KubeObject, Service } from '@kubewire/kube-model'
 import type { Gateway, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
@@ -191,7 +191,7 @@ function albOf(input: Input, ingress: Ingress): { readonly group: string; readon
 }
 
 const albGroupsOf = memoizeByIdentity((input: Input) =>
-  groupBy(
+  Map.groupBy(
     [...input.snapshot.ingresses].filter((one) => isAlb(input, one)).map((one) => albOf(input, one)),
     ({ group }) => group,
   ),

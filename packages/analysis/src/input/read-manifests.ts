@@ -1,14 +1,7 @@
 // Implements `readManifests`, which parses manifest text and validates its objects, to make the `Input` of an analysis.
 // Reading does not stop at an error: whatever cannot be used is recorded in `problems` or `skipped`.
 
-import {
-  clusterScopedKinds,
-  groupBy,
-  type KubeObject,
-  type Problem,
-  refOf,
-  withDefaultNamespace,
-} from '@kubewire/kube-model'
+import { clusterScopedKinds, type KubeObject, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { duplicateKeyProblems, normalizeObject, withoutNulls } from '@kubewire/kube-model/internal'
 import { type ManifestObject, parseManifests } from '@kubewire/kube-model/manifest'
@@ -134,7 +127,7 @@ function checkObject(parsedObject: ManifestObject, { validate }: ReadOptions): C
  */
 function withSourcePositions(objects: readonly ManifestObject[], file: ManifestFile): readonly ManifestObject[] {
   const kindAndName = ({ object }: ManifestObject): string => `${object.kind} ${object.metadata?.name}`
-  const definitions = groupBy(
+  const definitions = Map.groupBy(
     (file.sources ?? []).flatMap(({ text, name }) => parseManifests(text, name).placed),
     kindAndName,
   )

@@ -4,7 +4,7 @@
 // Every result here is a `PolicyMatch`: `true`, `false`, or, if it is undecided, a `Doubt`.
 // A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
-import { groupBy, type KubeObject, keyOf, type Node, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { type KubeObject, keyOf, type Node, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { KnownObjects } from '../cluster/doubt.ts'
 import { missingObject, unsimulated } from '../cluster/doubt-reason.ts'
@@ -104,7 +104,7 @@ const partialIndexOf = memoizeByIdentity((input: Input) => indexPolicies({ input
 
 function indexPolicies({ input, isComplete }: KnownObjects): PolicyIndex {
   const all = networkPolicies(input.objects)
-  const byLabel = groupBy(all, ({ metadata, spec }) => {
+  const byLabel = Map.groupBy(all, ({ metadata, spec }) => {
     const [firstLabel] = Object.entries(spec?.podSelector?.matchLabels ?? {})
     return labelKey(metadata?.namespace, firstLabel)
   })

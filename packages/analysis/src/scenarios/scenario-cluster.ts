@@ -1,7 +1,7 @@
 // Applies to a scenario's objects the settings that every kind of scenario accepts, and the subdirectories of its
 // `manifests` that were not read.
 
-import { type ConfigMap, deepEqual, groupBy, type KubeObject, printRef } from '@kubewire/kube-model'
+import { type ConfigMap, deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
@@ -75,7 +75,7 @@ function deployableTogether<T extends { readonly objects: readonly KubeObject[] 
 ): readonly (readonly T[])[] {
   const definitions = directories.flatMap((directory) => directory.objects.map((object) => ({ directory, object })))
   const conflicting = new Set(
-    [...groupBy(definitions, ({ object }) => printObjectRef(object)).values()]
+    [...Map.groupBy(definitions, ({ object }) => printObjectRef(object)).values()]
       .filter((group) => group.some(({ object }) => !deepEqual(object, group[0]?.object)))
       .flatMap((group) => group.map(({ directory }) => directory)),
   )
@@ -93,7 +93,7 @@ export async function runWithSubdirectories(
   for (const { directory, input } of cluster?.withSubdirectories ?? []) {
     const others = await run({ input, isComplete: cluster?.isComplete === true })
     // One assertion may have several results.
-    const outcomesOf = (all: readonly ProbeResult[]) => groupBy(all, ({ probe }) => pathOf(probe))
+    const outcomesOf = (all: readonly ProbeResult[]) => Map.groupBy(all, ({ probe }) => pathOf(probe))
     const [own, changed] = [outcomesOf(unchanged), outcomesOf(others)]
     results = results.map((result) => {
       const outcomes = [own, changed].map((byPath) => byPath.get(pathOf(result.probe))?.map(({ outcome }) => outcome))

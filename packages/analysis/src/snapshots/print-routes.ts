@@ -7,7 +7,6 @@
 
 import {
   compareText,
-  groupBy,
   type Ingress,
   type KubeObject,
   keyOf,
@@ -193,7 +192,7 @@ function ingressSection(
   refusal: IngressRefusal | undefined,
 ): Section {
   const hostPathOf = ({ host, path }: Pick<IngressPathRule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
-  const byField = groupBy(servedIngressPaths, ({ field }) => field)
+  const byField = Map.groupBy(servedIngressPaths, ({ field }) => field)
   const paths = listIngressPathRules([ingress]).map((rule) => {
     const { host, path, pathType, backend, field } = rule
     // The line says where the rule is served only if that differs from its declared host and path.

@@ -8,7 +8,7 @@
 // A rule's `exitReason` is a verdict, `fall-through` (the next rule runs) or `returned` (the rest of the chain is
 // skipped). A chain that gives no verdict always reports `fall-through`.
 
-import { type Explanation, groupBy } from '@kubewire/kube-model'
+import type { Explanation } from '@kubewire/kube-model'
 import { LimitError, memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { PacketState } from '../packet.ts'
 import { matchesCondition, packetLookupKey } from './match-packet.ts'
@@ -158,7 +158,7 @@ function runAction(
 }
 
 const elementsByKey = memoizeByIdentity((elements: readonly NftVerdictMapElement[]) =>
-  groupBy(elements, ({ key }) => key),
+  Map.groupBy(elements, ({ key }) => key),
 )
 
 /** Applies a `drop`, `jump` or `goto`. A target chain that is missing or already on the stack counts as empty. */

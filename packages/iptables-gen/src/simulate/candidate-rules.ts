@@ -1,7 +1,7 @@
 // Speeds up the iptables packet simulator by indexing long chains by destination address and port. Without the index,
 // every packet would be tested against the rules of every Service.
 
-import { familyBits, groupBy } from '@kubewire/kube-model'
+import { familyBits } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
@@ -25,7 +25,7 @@ export function findCandidateRules(rules: readonly Rule[], packet: PacketState):
 // Files each rule under one key: the single address that it requires, or else its single port, or else `undefined`.
 // `memoizeByIdentity` caches the index for each list of rules.
 const rulesByDestination = memoizeByIdentity((rules: readonly Rule[]) =>
-  groupBy(rules.entries(), ([, rule]) => exactDestinationOf(rule).address ?? exactDestinationOf(rule).port),
+  Map.groupBy(rules.entries(), ([, rule]) => exactDestinationOf(rule).address ?? exactDestinationOf(rule).port),
 )
 
 /** Returns the single destination address and the single destination port that a rule requires, if it has them. */

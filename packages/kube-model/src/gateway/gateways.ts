@@ -6,7 +6,6 @@
 // (address and port) and hostname, and a later listener that conflicts with a reservation is rejected. `wellFormed`
 // sorts objects by age, and drops those that are malformed according to their CRD's schema.
 
-import { groupBy } from '../group-by.ts'
 import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
@@ -49,7 +48,7 @@ function resolveGatewayObjects(
   const hasHandledClass = ({ spec }: Gateway): boolean =>
     classNames.has('*') || classNames.has(spec?.gatewayClassName ?? '')
   // The key is `Gateway namespace/name`.
-  const setsByParent = groupBy(
+  const setsByParent = Map.groupBy(
     wellFormed('ListenerSet', snapshot.listenerSets).filter(isWatched),
     (set) => set.spec && parentKey(refOf(set), set.spec.parentRef),
   )

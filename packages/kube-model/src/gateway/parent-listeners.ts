@@ -6,7 +6,6 @@
 // A "parent" is what a route's `parentRefs` name: a Gateway or a ListenerSet. A listener's `ref` is the parent that
 // defines it, and its `object` is the entry in that parent's `spec.listeners`.
 
-import { groupBy } from '../group-by.ts'
 import { creationTimeMs, type ObjectRef, printRef } from '../objects/meta.ts'
 import { coveringHostnames } from './hostnames.ts'
 import { frontendValidation } from './listener-certificates.ts'
@@ -56,7 +55,7 @@ export function indexListenersByParent(
 ): ReadonlyMap<string, readonly AttachableListener[]> {
   const entries = gateways.flatMap((gateway, gatewayIndex) => listenerEntries(gateway, gatewayIndex))
   const shadowingByEntry = findShadowingListeners(entries)
-  const byParent = groupBy(
+  const byParent = Map.groupBy(
     entries
       .filter(({ isWaiting }) => !isWaiting)
       .map((entry) => buildAttachableListener(entry, shadowingByEntry.get(entry) ?? [])),

@@ -9,7 +9,6 @@
 // 4. Compute what depends on the final listeners: route conditions, and the ancestors of each BackendTLSPolicy.
 
 import { deepEqual } from '../deep-equal.ts'
-import { groupBy } from '../group-by.ts'
 import { printRef } from '../objects/meta.ts'
 import { type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
 import { resolveClassesAndGateways } from './gateways.ts'
@@ -75,7 +74,7 @@ function completeResolution(
   extraRejections: readonly ListenerRejection[],
 ): GatewayResolution {
   // Step 3: the rejections depend on the attached routes, so the first pass could not know them.
-  const rejectionsByListener = groupBy(
+  const rejectionsByListener = Map.groupBy(
     [...attached.flatMap(findListenerRejections), ...extraRejections],
     ({ listenerId }) => listenerId,
   )
@@ -85,7 +84,7 @@ function completeResolution(
       : resolveClassesAndGateways({ ...context, listenerRejectionsOf: (id) => rejectionsByListener.get(id) ?? [] })
   // Step 4. A listener has the same `id` in both passes, so the attachments of the first pass still apply.
   const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
-  const byListener = groupBy(attachments, ({ listener }) => listener.id)
+  const byListener = Map.groupBy(attachments, ({ listener }) => listener.id)
   return {
     classes,
     gateways: withAttachedRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
@@ -130,7 +129,7 @@ function resolvePolicies(
   const uses = attachments.flatMap(({ route, listener }) =>
     routeServices(route.object).map((service) => ({ service, gateway: listener.gateway })),
   )
-  const usesByService = groupBy(uses, ({ service }) => `${service.namespace}/${service.name}`)
+  const usesByService = Map.groupBy(uses, ({ service }) => `${service.namespace}/${service.name}`)
   const gatewayRefs = gateways.map(({ ref }) => ref)
   return policiesWithAncestors(
     policies,
@@ -141,7 +140,7 @@ function resolvePolicies(
 
 /** Returns the context for resolving routes: the objects, the options, and indexes of the grants and policies. */
 export function buildRouteResolverContext(snapshot: GatewaySnapshot, options: ResolveOptions): RouteResolverContext {
-  const grantsByNamespace = groupBy(
+  const grantsByNamespace = Map.groupBy(
     wellFormed('ReferenceGrant', snapshot.referenceGrants),
     ({ metadata }) => metadata?.namespace,
   )

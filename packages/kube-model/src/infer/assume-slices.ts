@@ -3,7 +3,6 @@
 // an `AssumedPod`). If it selects none, they come from its v1 Endpoints object, if there is one.
 
 import { buildEndpointTopology } from '../api/endpoint-topology.ts'
-import { groupBy } from '../group-by.ts'
 import { type Endpoint, type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
 import { type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
 import { zoneLabel } from '../objects/node.ts'
@@ -80,7 +79,7 @@ function buildSlices(service: Service, pods: readonly AssumedPod[], zones: Zones
   const slices: EndpointSlice[] = []
   for (const family of serviceIpFamilies(service.spec ?? {})) {
     // Pods are grouped by their ports as JSON text, because a map would compare arrays by identity.
-    const groups = groupBy(
+    const groups = Map.groupBy(
       pods.filter((pod) => addressOf(pod, family) !== undefined),
       (pod) => JSON.stringify(resolveTargetPorts(service.spec?.ports ?? [], pod)),
     )

@@ -1,7 +1,6 @@
 // Helpers for workloads (objects with a Pod template) and for finding Pods by label. Used when inferring Pods and
 // EndpointSlices from manifests.
 
-import { groupBy } from '../group-by.ts'
 import type { Labels } from '../labels.ts'
 import type { KubeObject } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'
@@ -36,7 +35,7 @@ export function createLabelLookup<T extends { readonly namespace: string; readon
   const entries = items.flatMap((item) =>
     Object.entries(item.labels).map(([key, value]) => ({ item, label: `${item.namespace} ${key}=${value}` })),
   )
-  const byLabel = groupBy(entries, ({ label }) => label)
+  const byLabel = Map.groupBy(entries, ({ label }) => label)
   return (namespace, selector) => {
     const wanted = Object.entries(selector)
     const [candidates = []] = wanted

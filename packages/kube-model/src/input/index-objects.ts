@@ -2,7 +2,6 @@
 // collections. A kind whose objects are unchanged keeps its collection from the previous snapshot, so a caller can
 // detect that with one identity comparison.
 
-import { groupBy } from '../group-by.ts'
 import { type KubeObject, keyOf, objectKey } from '../objects/meta.ts'
 import { type ClusterSnapshot, type ObjectCollection, snapshotKinds } from '../snapshot.ts'
 
@@ -14,7 +13,7 @@ import { type ClusterSnapshot, type ObjectCollection, snapshotKinds } from '../s
  * @param before - the previous snapshot, whose unchanged collections are reused
  */
 export function indexObjects(objects: readonly KubeObject[], before?: ClusterSnapshot): ClusterSnapshot {
-  const byKind = groupBy(objects, ({ kind }) => kind)
+  const byKind = Map.groupBy(objects, ({ kind }) => kind)
   const entries = Object.entries(snapshotKinds).map(([kind, name]) => {
     const list = byKind.get(kind) ?? []
     const previous = before?.[name]

@@ -6,7 +6,6 @@
 // `object` or the reason why it is `unreadable`. Then duplicates are resolved.
 
 import { parseFieldPath } from '../decode/field-path.ts'
-import { groupBy } from '../group-by.ts'
 import type { ClassOptions } from '../infer/assume-classes.ts'
 import { assumeObjects } from '../infer/assume-objects.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
@@ -180,7 +179,7 @@ export function addWarningsAndPositions(
   const aboutValues = generatorProblems.filter(
     ({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT',
   )
-  const byObject = groupBy(validationWarnings.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
+  const byObject = Map.groupBy(validationWarnings.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
   // A warning is covered if the object already has an error, or a problem whose path is a prefix of the warning's, as
   // `spec.ports` is of `spec.ports[0].name`.
   const isCovered = ({ object, path }: Problem): boolean =>

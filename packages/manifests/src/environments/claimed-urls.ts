@@ -3,7 +3,7 @@
 import { dirname } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import { isCanary, printObjectRef, valuesAt } from '@kubewire/analysis/internal'
-import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 
 /** Reports whether Ingresses or routes in two directories send the same host and path to a backend. */
 export function hasUrlOfSeveralDirectories({ objects, positions }: Input): boolean {
@@ -11,7 +11,7 @@ export function hasUrlOfSeveralDirectories({ objects, positions }: Input): boole
     const directory = dirname(positions?.get(printObjectRef(object))?.file ?? '')
     return claimsOf(object).map((claim) => ({ key: JSON.stringify(claim), directory }))
   })
-  return [...groupBy(claims, ({ key }) => key).values()].some(
+  return [...Map.groupBy(claims, ({ key }) => key).values()].some(
     (same) => new Set(same.map(({ directory }) => directory)).size > 1,
   )
 }

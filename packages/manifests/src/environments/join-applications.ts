@@ -2,7 +2,7 @@
 // of another: the overlays of one stage, and the directories of one ApplicationSet.
 
 import { isCanary, printObjectRef, valuesAt } from '@kubewire/analysis/internal'
-import { deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject } from '@kubewire/kube-model'
 import type { GeneratedDirectory } from '../gitops/application-sets.ts'
 import type { EnvironmentSource } from './config-schema.ts'
 import { collectionName, findStage, isClusterName } from './directory-names.ts'
@@ -43,7 +43,7 @@ function findOverlaysOfStages(applications: readonly Application[]): readonly (r
         return { application, name, stage, place, key: JSON.stringify([segments.with(index, ''), stage]) }
       })
     })
-  const groups = [...groupBy(variants, ({ key }) => key).values()]
+  const groups = [...Map.groupBy(variants, ({ key }) => key).values()]
   const alternatives = new Set(groups.filter(areCopies).flatMap((siblings) => siblings.map(({ place }) => place)))
   return groups.map((siblings) => {
     // A single name such as `aws` or `cluster` is that of an application.
@@ -59,7 +59,7 @@ function areCopies(siblings: readonly { readonly application: Application }[]): 
   const routes = siblings.flatMap((sibling) =>
     sibling.application.objects.filter(servesOwnHost).map((object) => ({ sibling, object })),
   )
-  const copies = [...groupBy(routes, ({ object }) => JSON.stringify(valuesAt(object, 'spec'))).values()].flatMap(
+  const copies = [...Map.groupBy(routes, ({ object }) => JSON.stringify(valuesAt(object, 'spec'))).values()].flatMap(
     (equal) =>
       equal.filter(({ sibling, object }) =>
         equal.some((other) => other.sibling !== sibling && printObjectRef(other.object) !== printObjectRef(object)),
@@ -88,8 +88,8 @@ function findDirectoriesOfSets(applications: readonly Application[]): readonly (
     return stage && segments.includes(stage) ? stage : undefined
   }
   const generated = applications.filter((one) => one.generated !== undefined)
-  return [...groupBy(generated, keyOf).values()].flatMap((siblings) => {
-    const byStage = groupBy(siblings, stageOf)
+  return [...Map.groupBy(generated, keyOf).values()].flatMap((siblings) => {
+    const byStage = Map.groupBy(siblings, stageOf)
     // A single name such as `demo` is that of an application.
     return [...byStage.keys()].filter(Boolean).length < 2 ? [siblings] : [...byStage.values()]
   })
@@ -102,7 +102,7 @@ function splitAtConflicts(group: readonly Application[]): readonly (readonly App
   const definitions = group.flatMap((application) => objectsOf(application).map((object) => ({ application, object })))
   const conflicting = new Set(
     [
-      ...groupBy(
+      ...Map.groupBy(
         definitions,
         ({ object }) => `${object.apiVersion?.replace(/\/?[^/]*$/, '')} ${printObjectRef(object)}`,
       ).values(),

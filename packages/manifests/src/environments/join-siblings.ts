@@ -2,7 +2,7 @@
 // another's objects. Siblings are joined before their cousins, so `dev/services` joins `dev/workloads` first.
 
 import { printObjectRef } from '@kubewire/analysis/internal'
-import { deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { pathOfSource } from './config.ts'
 import type { EnvironmentSource } from './config-schema.ts'
@@ -23,7 +23,7 @@ export function joinSiblings<Source extends PlainSource>(
 ): readonly (readonly Source[])[] {
   if (sources.length <= 1) return sources.map((source) => [source])
   const segmentOf = ({ source }: PlainSource): string | undefined => pathOfSource(source).split('/')[depth]
-  const groups = [...groupBy(sources, segmentOf)].flatMap(([segment, below]) =>
+  const groups = [...Map.groupBy(sources, segmentOf)].flatMap(([segment, below]) =>
     segment === undefined ? below.map((source) => [source]) : joinSiblings(below, depth + 1),
   )
   const graph = buildGraph(groups)
@@ -53,10 +53,10 @@ interface Graph {
 
 function buildGraph(groups: readonly Group[]): Graph {
   const definitions = groups.flatMap((group) => [...objectsOf(group)].map(([key, object]) => ({ group, key, object })))
-  const byKey = groupBy(definitions, ({ key }) => key)
-  const byName = groupBy(definitions, ({ object }) => object.metadata?.name ?? '')
-  const byNamespace = groupBy(definitions, ({ object }) => object.metadata?.namespace || 'default')
-  const byKind = groupBy(definitions, ({ object }) => object.kind)
+  const byKey = Map.groupBy(definitions, ({ key }) => key)
+  const byName = Map.groupBy(definitions, ({ object }) => object.metadata?.name ?? '')
+  const byNamespace = Map.groupBy(definitions, ({ object }) => object.metadata?.namespace || 'default')
+  const byKind = Map.groupBy(definitions, ({ object }) => object.kind)
   const candidatesFor = ({ name, namespace, kind }: Reference): Readonly<typeof definitions> | undefined => {
     if (name !== undefined) return byName.get(name)
     if (namespace !== undefined) return byNamespace.get(namespace)

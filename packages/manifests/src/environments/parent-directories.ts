@@ -4,7 +4,6 @@
 import { basename, join, relative, resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import { isUnreadableInput } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
 import { listFilesAt } from '../read-file.ts'
 import { hasUrlOfSeveralDirectories } from './claimed-urls.ts'
 import { collectionName, isStageName } from './directory-names.ts'
@@ -30,7 +29,7 @@ const documentationOrScript = /\.(?:md|txt|sh)$|^\.[^.]+$|^(?:Makefile|OWNERS|LI
 /** Returns the topmost directories that have two or more subdirectories of plain manifests, and one environment. */
 export function findParentDirectories(search: ParentSearch): readonly string[] {
   const visit = (directory: string, paths: readonly string[]): readonly string[] => {
-    const byEntry = groupBy(paths, (path) => relative(directory, path).split('/')[0] ?? '')
+    const byEntry = Map.groupBy(paths, (path) => relative(directory, path).split('/')[0] ?? '')
     if (byEntry.has('')) return []
     if (isListable(search, directory, paths)) return [directory]
     return [...byEntry].flatMap(([name, below]) => visit(join(directory, name), below))

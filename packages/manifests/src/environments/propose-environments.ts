@@ -5,7 +5,6 @@
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isFailingProblem, isUnreadableInput } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { type GeneratedDirectory, readApplicationSets } from '../gitops/application-sets.ts'
 import type { Release } from '../gitops/release.ts'
@@ -216,10 +215,11 @@ function findSupportingSources(
   const innerPaths = [...plainPaths, ...otherPaths, ...files.map(({ name }) => dirname(name))].map((path) =>
     resolve(path),
   )
-  return [...groupBy(files, ({ name }) => dirname(name))].flatMap(([path, ownFiles]): readonly EnvironmentSource[] =>
-    innerPaths.some((inner) => inner !== resolve(path) && isInside(inner, resolve(path)))
-      ? ownFiles.map(({ name }) => ({ file: relative(tree.directory, name) }))
-      : [{ directory: relative(tree.directory, path) }],
+  return [...Map.groupBy(files, ({ name }) => dirname(name))].flatMap(
+    ([path, ownFiles]): readonly EnvironmentSource[] =>
+      innerPaths.some((inner) => inner !== resolve(path) && isInside(inner, resolve(path)))
+        ? ownFiles.map(({ name }) => ({ file: relative(tree.directory, name) }))
+        : [{ directory: relative(tree.directory, path) }],
   )
 }
 
@@ -240,7 +240,7 @@ function addChartSources(
     (chart) => !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
   )
   const keysByChart = new Map(charts.map((chart) => [chart, readChartValueKeys(chart)]))
-  const valuesByChart = groupBy(possibleValuesFiles, (file) => guessChartOfValuesFile(file, keysByChart))
+  const valuesByChart = Map.groupBy(possibleValuesFiles, (file) => guessChartOfValuesFile(file, keysByChart))
   for (const chart of charts) {
     const valuesOutside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
     const valuesInside = findExtraValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart))
@@ -328,7 +328,7 @@ function findTopLevelCandidates(
     .filter(
       (file) => kindsIn(file).some((kind) => networkingOrWorkloadKind.test(kind)) || fluxOrArgoPattern.test(file.text),
     )
-  const byDirectory = groupBy(standaloneManifests, ({ name }) => dirname(name))
+  const byDirectory = Map.groupBy(standaloneManifests, ({ name }) => dirname(name))
   const releaseFiles = manifests.filter(({ text }) => fluxOrArgoPattern.test(text))
   const arePlainBelow = (path: string): boolean => !releaseFiles.some(({ name }) => isInside(name, path))
   const manifestCandidates = [...byDirectory].flatMap(([path, files]): readonly SourceCandidate[] =>

@@ -3,7 +3,6 @@
 // for changes. Nothing is rendered, so the search uses patterns, and prefers finding too many paths to missing one.
 
 import { join, posix, resolve } from 'node:path'
-import { groupBy } from '@kubewire/kube-model'
 import { stringsOf } from '../fields.ts'
 import { parseReleases } from '../gitops/releases.ts'
 import { isInside } from '../kustomizations.ts'
@@ -33,17 +32,19 @@ export function resolveReleasePathRefs(pathRefs: readonly ReleasePathRefs[], roo
   const fromSource = [...new Set(pathRefs.flatMap(({ relativeToSource }) => relativeToSource))]
   const sources = fromRoot.map((path) => join(root, path)).filter((path) => isInside(path, root))
   const directories = sources.filter(isDirectory)
-  const inSources = [...groupBy(fromSource.map(splitAtFirstName), ({ start }) => start)].flatMap(([start, paths]) => {
-    // Sources share their ancestors, and each ancestor has only a few of the names.
-    const byFirstName = groupBy(paths, ({ names }) => names[0]?.toLowerCase())
-    return [...new Set(directories.map((source) => resolve(source, start)))].flatMap((ancestor) => {
-      const entries = isInside(ancestor, root) ? readDirectoryEntries(ancestor) : undefined
-      const candidates = entries
-        ? [undefined, ...entries.map(({ name }) => name.toLowerCase())].flatMap((name) => byFirstName.get(name) ?? [])
-        : paths
-      return candidates.map(({ names }) => join(ancestor, ...names))
-    })
-  })
+  const inSources = [...Map.groupBy(fromSource.map(splitAtFirstName), ({ start }) => start)].flatMap(
+    ([start, paths]) => {
+      // Sources share their ancestors, and each ancestor has only a few of the names.
+      const byFirstName = Map.groupBy(paths, ({ names }) => names[0]?.toLowerCase())
+      return [...new Set(directories.map((source) => resolve(source, start)))].flatMap((ancestor) => {
+        const entries = isInside(ancestor, root) ? readDirectoryEntries(ancestor) : undefined
+        const candidates = entries
+          ? [undefined, ...entries.map(({ name }) => name.toLowerCase())].flatMap((name) => byFirstName.get(name) ?? [])
+          : paths
+        return candidates.map(({ names }) => join(ancestor, ...names))
+      })
+    },
+  )
   return [...sources, ...inSources].filter((path) => isInside(path, root)).map((path) => resolve(path))
 }
 

@@ -8,7 +8,6 @@ import {
   networkingKindsIn,
   type UnreadSubdirectory,
 } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
 import { isInside } from '../kustomizations.ts'
 import { isChart, isDirectory } from '../read-file.ts'
 import { scanDirectory } from '../repository/scan-directory.ts'
@@ -40,7 +39,7 @@ function readSubdirectories(path: string, isUnlisted: (path: string) => boolean)
   const unread = files.filter((file) => isUnlisted(file.name) && isUnlisted(dirname(file.name)) && !isScenario(file))
   const isKustomized = (directory: string): boolean =>
     kustomizations.some((one) => isUnlisted(one) && isInside(resolve(directory), resolve(one)))
-  const directories = [...groupBy(unread, ({ name }) => dirname(name))].map(([directory, ownFiles]) => {
+  const directories = [...Map.groupBy(unread, ({ name }) => dirname(name))].map(([directory, ownFiles]) => {
     const plain = isKustomized(directory) ? [] : ownFiles.filter((file) => isPlain(read([file])))
     return {
       directory,

@@ -4,7 +4,6 @@
 
 import { dirname, relative } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
-import { groupBy } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { fieldsOf, listOf, textOf, type UnvalidatedFields } from '../fields.ts'
 import { matchesGlob } from './argo.ts'
@@ -24,7 +23,7 @@ export type GeneratedDirectoryLookup = (path: string) => GeneratedDirectory | un
 
 /** @param files - the YAML and JSON files of the repository at `root` */
 export function readApplicationSets(files: readonly ManifestFile[], root: string): GeneratedDirectoryLookup {
-  const filesByDirectory = groupBy(
+  const filesByDirectory = Map.groupBy(
     files.map(({ name }) => relative(root, name)),
     (file) => dirname(file),
   )

@@ -1,6 +1,5 @@
 // Detects whether a repository serves several Flux clusters, so that render-repository.ts can keep their objects apart.
 import { dirname, sep } from 'node:path'
-import { groupBy } from '@kubewire/kube-model'
 
 /**
  * Returns the root directory of each cluster. If the files of `rootKustomizations` are in several subdirectories of
@@ -20,7 +19,7 @@ export function findClusterDirectories(
     return pathFromRoot === undefined ? [] : root + pathFromRoot
   })
   if (new Set(underClusters).size > 1) return [...new Set(underClusters)]
-  const kustomizationsByName = groupBy(rootKustomizations, ({ name }) => name)
+  const kustomizationsByName = Map.groupBy(rootKustomizations, ({ name }) => name)
   const roots = [...kustomizationsByName.values()].flatMap((sameName) =>
     divergingDirectories(sameName.map(({ file }) => file)),
   )

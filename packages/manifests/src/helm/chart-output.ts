@@ -3,7 +3,6 @@
 import { existsSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import type { Input, ManifestFile } from '@kubewire/analysis'
-import { groupBy } from '@kubewire/kube-model'
 import { isInside } from '../kustomizations.ts'
 import { isDirectory, listFilesAt, readFileText } from '../read-file.ts'
 
@@ -27,7 +26,7 @@ export function listChartTemplates(chart: string, root: string, output: string):
     .map((file) => ({ file, path: relative(chart, file) }))
     .filter(({ path }) => /(?:^|\/)templates\/(?!tests\/)/.test(path))
     .map(({ file, path }) => ({ path, id: relative(root, file), text: readFileText(file) }))
-  const definitions = groupBy(files.flatMap(parseNamedTemplates), ({ name }) => name)
+  const definitions = Map.groupBy(files.flatMap(parseNamedTemplates), ({ name }) => name)
   return files
     .filter(({ path }) => !/^(?:_|NOTES\.txt)/.test(basename(path)))
     .map(({ path, id, text }) => ({

@@ -10,7 +10,7 @@
 import { join, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
 import { digestOf, leafDigests } from '@kubewire/analysis/internal'
-import { groupBy, type KubeObject, type Problem } from '@kubewire/kube-model'
+import type { KubeObject, Problem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { findEscapedVariables, substituteVariables } from '../gitops/flux-variables.ts'
 import type { DeployedFile } from '../gitops/hooks.ts'
@@ -392,7 +392,7 @@ function unevaluatedDigests(
   objects: readonly KubeObject[],
 ): NonNullable<Skipped['values']> {
   const affected = objects.filter(({ kind = '' }) => mayAlterKind(unevaluatedFields, kind))
-  const byName = groupBy(affected, ({ kind, metadata }) => `${kind}/${metadata?.name}`)
+  const byName = Map.groupBy(affected, ({ kind, metadata }) => `${kind}/${metadata?.name}`)
   return { '': digestOf(relevantSpec), ...leafDigests(Object.fromEntries(byName)) }
 }
 

@@ -3,7 +3,6 @@
 import { existsSync, statSync } from 'node:fs'
 import { InputError } from '@kubewire/analysis'
 import { isVendorNetworking } from '@kubewire/analysis/internal'
-import { groupBy } from '@kubewire/kube-model'
 import { groupOfApi } from '../helm/chart-apis.ts'
 import { readFileText } from '../read-file.ts'
 import { type ChartOnDisk, type HelmArguments, startHelmTemplate, type WaitForOutput } from '../render.ts'
@@ -44,7 +43,7 @@ export function startHelmChart(
     )
   const startWith = (opened: readonly string[]): WaitForOutput => startWithOnly([...served, ...opened])
   const closed = guards.apis.filter((api) => !served.includes(api))
-  const groups = [...groupBy(closed, groupOfApi).values()]
+  const groups = [...Map.groupBy(closed, groupOfApi).values()]
   /** Opens each of these groups alone, and then all guards. Returns the outputs of those attempts that render. */
   const renderWithEach = (candidates: readonly (readonly string[])[]): readonly string[] =>
     [...candidates, closed].map(startWith).flatMap(outputIfAny)

@@ -3,7 +3,7 @@
 
 import { basename } from 'node:path'
 import { digestOf, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
-import { groupBy, sortedEntries } from '@kubewire/kube-model'
+import { sortedEntries } from '@kubewire/kube-model'
 import { fieldsOf } from '../fields.ts'
 import { mergeHelmValues } from '../gitops/release-values.ts'
 import { findIncludedTemplates, parseNamedTemplates } from '../helm/chart-output.ts'
@@ -96,7 +96,7 @@ const isBelow = (path: string, parent: string): boolean =>
 function withIncludes(lines: readonly string[], definitions: Definitions): readonly string[] {
   const included = findIncludedTemplates(
     lines.join('\n'),
-    groupBy(definitions, ({ name }) => name),
+    Map.groupBy(definitions, ({ name }) => name),
   )
   return [...lines, ...included.flatMap(({ text }) => significantLines(text))]
 }

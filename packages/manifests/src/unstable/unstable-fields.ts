@@ -6,7 +6,7 @@
 // every request on both sides, which would hide other changes.
 
 import { digestOf, type EditedField, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
-import { deepEqual, groupBy } from '@kubewire/kube-model'
+import { deepEqual } from '@kubewire/kube-model'
 import { printYaml } from '@kubewire/kube-model/manifest'
 import { fieldsOf, type UnvalidatedFields } from '../fields.ts'
 import { isMapping } from '../schema.ts'
@@ -26,7 +26,7 @@ export class UnstableFields {
     if (output === repeated) return output
     const groupOf = ({ template, object }: OutputDocument): string => `${template} ${object['kind']}`
     const documents = splitOutput(output)
-    const [groups, repeatedGroups] = [groupBy(documents, groupOf), groupBy(splitOutput(repeated), groupOf)]
+    const [groups, repeatedGroups] = [Map.groupBy(documents, groupOf), Map.groupBy(splitOutput(repeated), groupOf)]
     const counts = new Map<string, number>()
     const texts = documents.map((document) => {
       const [group = [], others = []] = [groups.get(groupOf(document)), repeatedGroups.get(groupOf(document))]

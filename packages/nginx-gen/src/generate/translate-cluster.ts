@@ -11,7 +11,6 @@
 import {
   type ClusterSnapshot,
   compareText,
-  groupBy,
   type Ingress,
   type ObjectRef,
   type Problem,
@@ -184,7 +183,7 @@ function withClosedVersions(
 
 /** Returns the Ingresses that exceed `--max-server-blocks`, which applies to each namespace. */
 function overServerBlockLimit(candidates: readonly ParsedIngress[], options: ExtendedOptions): Set<ParsedIngress> {
-  const needingBlocks = groupBy(
+  const needingBlocks = Map.groupBy(
     candidates.filter((parsed) => needsServerBlocks(parsed, options.annotationsPrefix)),
     (parsed) => parsed.namespace,
   )

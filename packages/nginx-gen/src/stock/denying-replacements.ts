@@ -2,7 +2,7 @@
 // translation. The closed version rejects the requests for the same paths, which could otherwise reach another,
 // unprotected Ingress. An Ingress is dropped if it is malformed, has an invalid host or path, or has a mistyped class.
 
-import { groupBy, type Ingress, type IngressPath, keyOf, type Problem } from '@kubewire/kube-model'
+import { type Ingress, type IngressPath, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import type { UnreadableInput } from '@kubewire/kube-model/internal/input'
 import { unselectedIngressProblems } from '../generate/unselected-problems.ts'
@@ -91,8 +91,8 @@ interface ServedIngresses {
 
 function indexServed(served: readonly Ingress[]): ServedIngresses {
   return {
-    byNamespace: groupBy(served, ({ metadata }) => metadata?.namespace),
-    byHost: groupBy(
+    byNamespace: Map.groupBy(served, ({ metadata }) => metadata?.namespace),
+    byHost: Map.groupBy(
       // An Ingress without rules counts as one rule for the catch-all host.
       served.flatMap(({ spec }) => spec?.rules ?? [{}]),
       ({ host }) => host ?? '',

@@ -5,15 +5,7 @@
 // Ingress that rejects requests for the same paths. If the snippet is in the controller's ConfigMap, all requests are
 // denied.
 
-import {
-  type ClusterSnapshot,
-  groupBy,
-  type Ingress,
-  keyOf,
-  type Problem,
-  printRef,
-  snapshotOf,
-} from '@kubewire/kube-model'
+import { type ClusterSnapshot, type Ingress, keyOf, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { predictSnippetFaults } from '../control/admission/snippet-faults.ts'
 import { type Translation, translateWithSteps } from '../generate/translate-cluster.ts'
 import { renderUserSnippet } from '../language/syntax/set-misc.ts'
@@ -65,7 +57,7 @@ function replaceInvalidObjects(
   const ingresses = new Map([...snapshot.ingresses].map((one) => [keyOf(one), one]))
   const configMaps = [...snapshot.configMaps]
   const problems: Problem[] = []
-  for (const objectErrors of groupBy(errors, ({ object }) => printRef(object)).values()) {
+  for (const objectErrors of Map.groupBy(errors, ({ object }) => printRef(object)).values()) {
     const { object } = objectErrors[0] as Problem
     const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
     if (ingress === undefined) {

@@ -17,7 +17,7 @@ import {
   sampleHost,
   sampleRequestFor,
 } from '@kubewire/analysis/internal/ui'
-import { groupBy, type Ingress, joinHostPort, keyOf, type Service } from '@kubewire/kube-model'
+import { type Ingress, joinHostPort, keyOf, type Service } from '@kubewire/kube-model'
 import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 
 /**
@@ -87,7 +87,7 @@ export function entryPointsByService(
     ),
   ]
   // The paths and rules that name no Service are skipped.
-  const groups = [...groupBy(all, ({ key }) => key)]
+  const groups = [...Map.groupBy(all, ({ key }) => key)]
   return new Map(
     groups.flatMap(([key, group]) =>
       key ? [[key, distinctEntryPoints(group.map(({ entryPoint }) => entryPoint))]] : [],
@@ -97,7 +97,7 @@ export function entryPointsByService(
 
 /** Keeps one entry point per label and condition. If ports 80 and 443 both have it, the one of HTTP becomes a twin. */
 function distinctEntryPoints(entryPoints: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
-  const groups = groupBy(entryPoints, ({ host, path, method, headers }) => [host, path, method, headers].join(' '))
+  const groups = Map.groupBy(entryPoints, ({ host, path, method, headers }) => [host, path, method, headers].join(' '))
   return [...groups.values()].flatMap((group) => {
     const [secure, plain] = ['https:', 'http:'].map((scheme) => group.find(({ url }) => url.startsWith(scheme)))
     if (secure === undefined || plain === undefined) return group.slice(0, 1)

@@ -11,7 +11,6 @@ import {
   type ClusterSnapshot,
   compareText,
   type EndpointSlice,
-  groupBy,
   keyOf,
   type ObjectRef,
   printProblem,
@@ -128,7 +127,9 @@ const maxNamedFiles = 3
 function describeMissingInput({ problems, skipped = [] }: ClusterDocument): readonly string[] {
   // The first error of each file, because the others are often its consequences.
   const errors = problems.filter((problem) => isUnreadableInput(problem) && problem.severity === 'error')
-  const files = [...groupBy(errors, ({ position }) => position?.file).values()].flatMap((group) => group.slice(0, 1))
+  const files = [...Map.groupBy(errors, ({ position }) => position?.file).values()].flatMap((group) =>
+    group.slice(0, 1),
+  )
   const unparsed = skipped.flatMap(({ name, hasSyntaxError }: InternalSkipped) => (hasSyntaxError ? name : []))
   const skippedManifests = skipped.filter(({ reason }) => reason !== 'not-manifest')
   return [

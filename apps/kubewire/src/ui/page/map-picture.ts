@@ -3,7 +3,7 @@
 //
 // A box is a group of Services or clients, and an arrow represents the connections between two boxes. A "folded"
 // namespace is collapsed into one box. A verdict is the simulated result of a connection, such as `reaches` or `fails`.
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import { boxSizes, layoutMap, type MapLayout, type PlacedBox } from '../view/layout-map.ts'
 import { buildMapGraph, type MapConnection, type SurveyedService } from '../view/map-graph.ts'
@@ -34,7 +34,7 @@ export function createMapPicture(): MapPicture {
   const userFolds = new Map<string, boolean>()
   let drawnServices: readonly MapService[] | undefined
   const draw = (services: readonly SurveyedService[]): void => {
-    const namespaces = [...groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
+    const namespaces = [...Map.groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
     const unfoldedLineCount = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
     const isFoldedByDefault = namespaces.length > 1 && unfoldedLineCount > maxUnfoldedLines
     const isFolded = (namespace: string): boolean => userFolds.get(namespace) ?? isFoldedByDefault

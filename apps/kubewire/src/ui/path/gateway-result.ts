@@ -5,7 +5,7 @@
 // took, and its own `decision`, which classifies the result, such as `proxied` or `denied`.
 
 import { explainGateway, printMatch } from '@kubewire/analysis/internal'
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import type { Model, ServingBackend, SimulatedRequest, Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import type { ControllerSimulation, RequestBranch } from '@kubewire/nginx-gen/internal'
@@ -99,7 +99,7 @@ function upstreamOf({ trace: { outcome } }: RequestBranch): string {
 
 /** Returns the backends of each upstream, with the summed probability of the branches that lead to it. */
 function weightedBackends(branches: ControllerSimulation['branches']): readonly ServingBackend[] {
-  return [...groupBy(branches, upstreamOf).values()].flatMap((group) => {
+  return [...Map.groupBy(branches, upstreamOf).values()].flatMap((group) => {
     const probability = group.reduce((sum, branch) => sum + branch.probability, 0)
     // The branches of one upstream have the same backends.
     const backends = group[0]?.decision.receivingBackends ?? []

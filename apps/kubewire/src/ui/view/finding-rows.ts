@@ -2,7 +2,7 @@
 // lint`. A problem is an error or warning from reading an object, or from configuring DNS, proxy or ingress with it.
 
 import type { RuleFinding } from '@kubewire/analysis'
-import { groupBy, type ObjectRef, type Position, type Problem, printRef } from '@kubewire/kube-model'
+import { type ObjectRef, type Position, type Problem, printRef } from '@kubewire/kube-model'
 
 /** The severities, the most severe first. */
 export const severities = ['error', 'warning', 'note'] as const
@@ -37,7 +37,7 @@ export function buildFindingRows(
 
 /** Groups the rows by their object, keyed by `Kind namespace/name`. */
 export function rowsByObject(rows: readonly FindingRow[]): ReadonlyMap<string, readonly FindingRow[]> {
-  return groupBy(rows, (row) => printRef(row.object))
+  return Map.groupBy(rows, (row) => printRef(row.object))
 }
 
 function rowOfFinding({

@@ -6,7 +6,7 @@
 // - A trace is the view that follows one connection hop by hop. A click on an arrow opens it.
 // - A folded namespace is collapsed into a single box.
 import type { CallerGroup } from '@kubewire/analysis/internal'
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
 import {
@@ -124,11 +124,11 @@ function groupServices(
   callsByService: ReadonlyMap<SurveyedService, readonly Call[]>,
   isFolded: (namespace: string) => boolean,
 ): Iterable<readonly SurveyedService[]> {
-  const callsByWorkload = groupBy([...callsByService.values()].flat(), ({ clientWorkloadKey }) => clientWorkloadKey)
+  const callsByWorkload = Map.groupBy([...callsByService.values()].flat(), ({ clientWorkloadKey }) => clientWorkloadKey)
   const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort()
   // Services with the same workloads pool their callers, so that a workload with several Services gets one box.
   const workloadsKey = ({ ref, workloads }: SurveyedService): string => workloads.map(printRef).join() || printRef(ref)
-  const servicesByWorkloads = groupBy(services, workloadsKey)
+  const servicesByWorkloads = Map.groupBy(services, workloadsKey)
   const groupKey = (service: SurveyedService): string => {
     const { namespace = '' } = service.ref
     if (isFolded(namespace)) return namespace
@@ -140,7 +140,7 @@ function groupServices(
       .map((call) => printRef(call.service.ref))
     return JSON.stringify([namespace, distinct(callers), distinct(callees)])
   }
-  return groupBy(services, groupKey).values()
+  return Map.groupBy(services, groupKey).values()
 }
 
 function callsFromOutside(service: SurveyedService): readonly Call[] {

@@ -1,6 +1,5 @@
 // Selects the Services that the web UI's map shows: applies the filter and the row limit, and groups them by namespace.
 
-import { groupBy } from '@kubewire/kube-model'
 import type { ClusterSummary, MapService } from '../engine/summarize-cluster.ts'
 
 /** The Services of one namespace. Those with an entry point from outside come first. */
@@ -28,7 +27,7 @@ export function selectMapRows(summary: ClusterSummary, filter: string, rowLimit:
   const matching = summary.services.filter((service) => matchesWords(service, words))
   const sortRank = ({ entryPoints }: MapService): number => (entryPoints.length > 0 ? 0 : 1)
   return {
-    groups: [...groupBy(matching.slice(0, rowLimit), ({ ref }) => ref.namespace ?? '')].map(
+    groups: [...Map.groupBy(matching.slice(0, rowLimit), ({ ref }) => ref.namespace ?? '')].map(
       ([namespace, services]) => ({
         namespace,
         services: services.toSorted((a, b) => sortRank(a) - sortRank(b)),

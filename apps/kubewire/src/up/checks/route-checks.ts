@@ -2,7 +2,7 @@
 // written, so a rule whose Service is missing fails, although the controller is right to answer 500.
 
 import { gatewayRoutesOf } from '@kubewire/analysis/internal'
-import { groupBy, printRef, refOf } from '@kubewire/kube-model'
+import { printRef, refOf } from '@kubewire/kube-model'
 import {
   coversHostname,
   type GatewayRoute,
@@ -43,7 +43,7 @@ export function routeChecks(snapshot: GatewaySnapshot): readonly DemoCheck[] {
       const broken = targets.length > 1 && targets.find((target) => target.weight > 0 && target.failure)?.failure
       if (broken)
         return { name, expected: 'valid', describeAction: () => 'its backendRefs', perform: async () => broken }
-      const checks = [...groupBy(served, ({ match }) => match)].map(([match, candidates]) => {
+      const checks = [...Map.groupBy(served, ({ match }) => match)].map(([match, candidates]) => {
         const request = firstUsableRequest(candidates, all, snapshot)
         return typeof request === 'string' ? unchecked(name, request) : requestCheck(name, rule, match, request)
       })

@@ -8,7 +8,7 @@
 // side allows the connection), and picks the entry's `section`, such as `cut`. The entry is headed by its `subject` and
 // `question`, and its `witness` is an example that demonstrates the change.
 
-import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/policy/connections.ts'
 import type { Input } from '../../input/input.ts'
 import { classifyDifference } from '../classify/classify.ts'
@@ -66,7 +66,7 @@ export function servicePolicyEntries(
   const sides = workloadSidesOf(inputs)
   const { pairs, maxPairsPerChangedEnd } = chooseServiceClientPairs(sides[0], sides[1], maxPairs)
   const findings = pairs.flatMap((pair) => compareClientsToCallees(sides, pair))
-  const groups = groupBy(
+  const groups = Map.groupBy(
     findings,
     ({ section, calleeKey, oldAnswer, newAnswer }) =>
       `${section} ${calleeKey} ${oldAnswer.outcome} ${newAnswer.outcome}`,

@@ -8,7 +8,7 @@
 // An `ExposedPortPath` is one network path to a port, with its source ranges and required credentials. Its `subject`
 // names the object, and its `portLabel` the port.
 
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import { type Client, isPrivateAddress, printClient } from '../../engine/clients/client.ts'
 import { listPublications } from '../../engine/web/publications.ts'
 import type { Input } from '../../input/input.ts'
@@ -43,7 +43,7 @@ interface PortFinding {
 export function externalPortEntries([before, after]: readonly [DiffSide, DiffSide]): readonly AccessEntry[] {
   const inputs = [before.input, after.input] as const
   const pathsByPort = (side: DiffSide): ReadonlyMap<string, readonly ExposedPortPath[]> =>
-    groupBy(listExposedPorts(side), ({ subject, portLabel }) => `${subject} ${portLabel}`)
+    Map.groupBy(listExposedPorts(side), ({ subject, portLabel }) => `${subject} ${portLabel}`)
   const [oldPorts, newPorts] = [pathsByPort(before), pathsByPort(after)]
   const allPaths = [...oldPorts.values(), ...newPorts.values()].flat()
   return [...new Set([...newPorts.keys(), ...oldPorts.keys()])]

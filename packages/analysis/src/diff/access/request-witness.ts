@@ -2,7 +2,7 @@
 // client, and the changed objects that may be the cause. `inputs` are the old and the new manifests, and an "answer" is
 // the result of the request with one of them.
 
-import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
+import { type ObjectRef, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { resolveCluster } from '../../cluster/resolve-cluster.ts'
 import { printClient, printCredentials } from '../../engine/clients/client.ts'
@@ -16,7 +16,7 @@ import { sampleHostnameOf } from '../samples/ingress-samples.ts'
 import { differingObjects } from '../samples/workloads.ts'
 
 const ingressesByHostname = memoizeByIdentity(({ snapshot }: Input) =>
-  groupBy(listIngressPathRules([...snapshot.ingresses]), ({ host }) => sampleHostnameOf(host)),
+  Map.groupBy(listIngressPathRules([...snapshot.ingresses]), ({ host }) => sampleHostnameOf(host)),
 )
 
 /**

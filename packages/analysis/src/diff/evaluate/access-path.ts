@@ -3,7 +3,7 @@
 // URL path. The result (`AccessAnswer`) includes guards: the protections, such as a rate limit, that still apply to an
 // admitted client.
 
-import { groupBy, printPercent } from '@kubewire/kube-model'
+import { printPercent } from '@kubewire/kube-model'
 import {
   type AuthPolicy,
   type Client,
@@ -66,7 +66,7 @@ export function evaluateClientAccess(
   const objects = answers.flatMap((one) => one.objects ?? [])
   if (admitting.length === 0) return { ...baseAnswer, objects }
   // The text lists each distinct result. A result that only some requests get is followed by its percentage.
-  const byText = groupBy(answers, ({ text }) => text)
+  const byText = Map.groupBy(answers, ({ text }) => text)
   const texts = [...byText].map(([text, matching]) => {
     const share = matching.reduce((sum, { probability }) => sum + probability, 0)
     return byText.size > 1 && share < 1 ? `${text} [${printPercent(share)}]` : text

@@ -1,7 +1,7 @@
 // Builds placeholders for the backend Services that the manifests of a diff lack, so that requests to them can still be
 // simulated. sides.ts adds the same placeholders to the old and the new input.
 
-import { groupBy, type Ingress, objectKey, type Service } from '@kubewire/kube-model'
+import { type Ingress, objectKey, type Service } from '@kubewire/kube-model'
 import { routeServices } from '@kubewire/kube-model/gateway'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
@@ -20,7 +20,7 @@ export function assumedServices(inputs: readonly Input[]): readonly Service[] {
   const isInAnInput = ({ name, namespace }: ServiceReference): boolean =>
     inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))
   const unresolved = inputs.flatMap(serviceReferences).filter((reference) => !isInAnInput(reference))
-  const byService = groupBy(unresolved, ({ namespace, name }) => objectKey(namespace, name))
+  const byService = Map.groupBy(unresolved, ({ namespace, name }) => objectKey(namespace, name))
   return [...byService].map(([key, references]) => placeholderService(key, references))
 }
 

@@ -1,7 +1,7 @@
 // Finds the Ingress classes and Gateway listeners that receive a request according to the API specification alone,
 // without simulating a controller. A side is the old or the new input of a diff.
 
-import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
@@ -34,14 +34,14 @@ export function createSpecIngressEvaluator(
   const ingresses = [...unsimulatedIngresses(side), ...[...side.snapshot.ingresses].filter(isAssumedServed)].filter(
     ({ metadata }) => metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
   )
-  const byHost = groupBy(listIngressPathRules(ingresses), ({ host }) => host)
+  const byHost = Map.groupBy(listIngressPathRules(ingresses), ({ host }) => host)
   const entryPointName = ({ ingress }: IngressPathRule): string => {
     const exposure = ingressExposure(ingress).isInternal ? 'internal' : 'public'
     return `class ${classOf(ingress) ?? ''} as written, ${exposure}`
   }
   return (request) => {
     const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
-    return [...groupBy(rules, entryPointName)].map(([name, classRules]) => ({
+    return [...Map.groupBy(rules, entryPointName)].map(([name, classRules]) => ({
       name,
       rank: rankHostMatch(classRules[0]?.host ?? '', request.host) ?? hostRanks.unmatched,
       paths: evaluateIngressesBySpec(side.input, classRules, request),

@@ -4,7 +4,7 @@
 // (`question`) with its result (`answer`), and the two lists are compared.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
+import { deepEqual, joinHostPort } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
 import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
@@ -72,11 +72,11 @@ function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly Observed
  */
 function pathBackendEffects({ host, locations }: Server): readonly ObservedEffect[] {
   const routes = locations.map(({ route }) => route)
-  return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([rulePath, routesOfPath]) => ({
+  return [...Map.groupBy(routes, ({ rulePath }) => rulePath)].map(([rulePath, routesOfPath]) => ({
     subject: `host ${host}`,
     subjectPart: rulePath,
     question: 'backend',
-    answer: [...groupBy(routesOfPath, ({ backend }) => backend)]
+    answer: [...Map.groupBy(routesOfPath, ({ backend }) => backend)]
       .map(
         ([backend, backendRoutes]) =>
           `${backend} (${backendRoutes.map(({ match, path }) => `${match} ${path}`).join(', ')})`,

@@ -2,7 +2,7 @@
 // answer, such as a DNS query and its records. The modules in diff/fields list the effects of each input, and a change
 // that alters no answer is not reported.
 
-import { compareText, groupBy } from '@kubewire/kube-model'
+import { compareText } from '@kubewire/kube-model'
 import { flattenValue } from './flatten-value.ts'
 
 /** One observable behaviour of a cluster: a query, packet, request or setting, and its result. */
@@ -122,7 +122,7 @@ function mergeSettingGroups(entries: readonly ChangeInParts[]): readonly ChangeI
     const direction = change.before === undefined ? 'on' : 'off'
     return JSON.stringify([change.subject, parts, settingGroup, direction, change.because])
   }
-  return [...groupBy(entries, mergeKeyOf).values()].map((members) => {
+  return [...Map.groupBy(entries, mergeKeyOf).values()].map((members) => {
     const first = members[0] as ChangeInParts
     if (first.settingGroup === undefined || members.length === 1) return first
     const side = first.change.before === undefined ? 'after' : 'before'

@@ -4,7 +4,6 @@
 // A change has a `subject` (such as a host), a `question` (the request or setting) and its result `before` and `after`.
 // Its `witness` is an example request that demonstrates it.
 
-import { groupBy } from '@kubewire/kube-model'
 import type { EffectChange } from './effect.ts'
 
 /** A change with the label of its section in the report, such as `Cut` or `Exposed (accepted)`. */
@@ -15,12 +14,12 @@ export type LabelledChange = EffectChange & { readonly label: string }
  * several environments with different hosts and namespaces.
  */
 export function groupByEdit(entries: readonly LabelledChange[]): readonly (readonly LabelledChange[])[] {
-  return [...groupBy(mergeByRequest(entries), editKeyOf).values()]
+  return [...Map.groupBy(mergeByRequest(entries), editKeyOf).values()]
 }
 
 /** Merges the entries that the same example request (`witness`) demonstrates, and joins their labels. */
 function mergeByRequest(entries: readonly LabelledChange[]): readonly LabelledChange[] {
-  const byRequest = groupBy(entries, ({ environment, subject, question, url, witness }) => {
+  const byRequest = Map.groupBy(entries, ({ environment, subject, question, url, witness }) => {
     // A request that gets the same answer before and after does not identify the change, so `question` must match too.
     const hasSameAnswers = witness?.before === witness?.after
     return JSON.stringify([environment, url ?? subject, witness, hasSameAnswers ? question : undefined])
@@ -46,7 +45,7 @@ function editKeyOf({ label, subject, question, before, after, url, witness }: La
 export function mergeAcrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
   // The example requests are dropped, so that a difference in them does not prevent a merge.
   const withoutWitnesses = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
-  const groups = groupBy(withoutWitnesses, ({ environment: _, ...change }) => JSON.stringify(change))
+  const groups = Map.groupBy(withoutWitnesses, ({ environment: _, ...change }) => JSON.stringify(change))
   return [...groups.values()].map((group) => {
     const first = group[0] as EffectChange
     return first.environment ? { ...first, environment: printEnvironments(group) } : first

@@ -1,7 +1,7 @@
 // Finds the Ingress hosts whose behaviour may differ between the old and the new side of a diff, so that
 // access/requests.ts sends sample requests only to those.
 
-import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
 import { servicesExposingNginx } from '../../engine/clients/client-address.ts'
@@ -68,7 +68,7 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
     else hostStates.push(state)
   }
   // A Service port's `destinationName` has the form `Service shop/tea`.
-  const portsByService = groupBy(
+  const portsByService = Map.groupBy(
     workloadIndexOf(input).servicePortsByKey.values(),
     ({ destinationName }) => destinationName,
   )

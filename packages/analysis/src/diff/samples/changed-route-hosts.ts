@@ -1,7 +1,7 @@
 // Finds the hosts of routes whose behaviour may differ between the old and the new side of a diff, so that
 // access/requests.ts skips the others.
 
-import { deepEqual, groupBy, type KubeObject, keyOf, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
+import { deepEqual, type KubeObject, keyOf, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { installedControllers } from '../../cluster/controllers.ts'
@@ -34,7 +34,7 @@ export function changedRouteHostnames(
     ),
   )
   // One route can affect the hosts of others through a limit, or through the listeners of an assumed Gateway.
-  const [oldSamples, newSamples] = samplesBySide.map((samples) => groupBy(samples, ({ hostname }) => hostname))
+  const [oldSamples, newSamples] = samplesBySide.map((samples) => Map.groupBy(samples, ({ hostname }) => hostname))
   return hostnames.filter(
     (hostname) =>
       coveringHostnames(hostname).some((name) => ofChangedRoutes.has(name)) ||

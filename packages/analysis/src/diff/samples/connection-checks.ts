@@ -5,7 +5,7 @@
 // To follow a connection is to simulate it as `kubewire explain` does. The result is a list of hops: steps such as the
 // DNS lookup or the NetworkPolicy check, each with a verdict.
 
-import { groupBy, type Ingress, type KubeObject, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, type KubeObject, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import { noClusterDnsHop } from '../../engine/dns/dns-failures.ts'
 import type { ExplainContext } from '../../engine/explain-context.ts'
@@ -84,7 +84,7 @@ function chooseWithinBudget(
   isAffected: (publication: Publication) => boolean,
 ): { readonly chosen: readonly Publication[]; readonly omittedUrlCount: number } {
   const requestKeyOf = ({ sampleRequest }: Publication): string => JSON.stringify(sampleRequest)
-  const sides = inputs.map((input) => ({ input, byRequest: groupBy(listPublications(input), requestKeyOf) }))
+  const sides = inputs.map((input) => ({ input, byRequest: Map.groupBy(listPublications(input), requestKeyOf) }))
   const likenessOf = (publication: Publication): string => {
     const rules = sides.map(({ input, byRequest }) =>
       (byRequest.get(requestKeyOf(publication)) ?? []).map(({ owner, service, port }) => {
@@ -102,7 +102,7 @@ function chooseWithinBudget(
   const affectedKeys = new Set(publications.filter(isAffected).map(requestKeyOf))
   const distinct = uniqueByJsonKey(publications, requestKeyOf)
   const affected = distinct.filter((one) => affectedKeys.has(requestKeyOf(one)))
-  const groups = [...groupBy(affected, likenessOf).values()]
+  const groups = [...Map.groupBy(affected, likenessOf).values()]
   // What is left of the budget goes to the nearest URLs, so that the report names further members of the groups too.
   const ranked = [...new Set([...groups.flatMap((group) => group.slice(0, 1)), ...distinct])]
   return { chosen: ranked.slice(0, budget), omittedUrlCount: groups.slice(budget).flat().length }

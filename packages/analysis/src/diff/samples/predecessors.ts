@@ -1,7 +1,7 @@
 // Pairs a workload that only the new side has with its *predecessor*: a workload that only the old side has, and that
 // was behind the same Service or had the same name or labels. So a workload is compared across a rename or a change of kind.
 
-import { groupBy, keyOf, printRef } from '@kubewire/kube-model'
+import { keyOf, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { digestOf, leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
@@ -16,8 +16,8 @@ const specDigestsOf = memoizeByIdentity((spec: object) => leafDigests(spec))
 export const predecessorsOf: (before: Input) => (after: Input) => ReadonlyMap<string, string> = memoizeByIdentity(
   (before: Input) =>
     memoizeByIdentity((after: Input) => {
-      const removed = groupBy(placesOfWorkloadsOnlyIn(before, after), ({ place }) => place)
-      const added = groupBy(placesOfWorkloadsOnlyIn(after, before), ({ name }) => name)
+      const removed = Map.groupBy(placesOfWorkloadsOnlyIn(before, after), ({ place }) => place)
+      const added = Map.groupBy(placesOfWorkloadsOnlyIn(after, before), ({ name }) => name)
       return new Map(
         [...added].flatMap(([name, places]) => {
           const labels = Object.entries(places[0]?.pod.labels ?? {})

@@ -3,7 +3,6 @@
 // helpers at the end of this file. `buildHostRequests` expands those samples into requests for each rule's path and
 // similar paths, with and without its match conditions, on every host and port.
 
-import { groupBy } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { regexExample } from '../../layers/regex-example.ts'
@@ -49,7 +48,7 @@ export function buildHostRequests(
   ruleSamples: readonly RuleSample[],
   isWanted: (hostname: string) => boolean = () => true,
 ): readonly HostRequests[] {
-  const samples = groupBy(ruleSamples, ({ hostname }) => hostname)
+  const samples = Map.groupBy(ruleSamples, ({ hostname }) => hostname)
   return [...samples.keys()]
     .filter(isWanted)
     .sort()

@@ -2,7 +2,7 @@
 // affect. A `WorkloadIndex` has the clients, Service ports and policies of one side of the diff: the old or the new
 // input. Clients and Service ports from the input are paired only if they exist on both sides.
 
-import { deepEqual, groupBy } from '@kubewire/kube-model'
+import { deepEqual } from '@kubewire/kube-model'
 import { peerOf } from '../../engine/clients/peers.ts'
 import { dnsAndInternetCallees } from '../../engine/policy/connections.ts'
 import { declaredPorts } from '../../input/pod-ports.ts'
@@ -75,8 +75,8 @@ export function chooseServiceClientPairs(
   const clientNamespace = ([name = '']: Alike): string => namespaceOf(resolveClientPeer(after, name))
   const servicePortNamespace = ([key = '']: Alike): string =>
     namespaceOf(after.servicePortsByKey.get(key)?.endpoints[0]?.peer)
-  const clientsByNamespace = groupBy(clients, clientNamespace)
-  const servicePortsByNamespace = groupBy(servicePorts, servicePortNamespace)
+  const clientsByNamespace = Map.groupBy(clients, clientNamespace)
+  const servicePortsByNamespace = Map.groupBy(servicePorts, servicePortNamespace)
 
   const pairs = new Map<string, ServiceClientPair>()
   const add = (keys: Alike, names: Alike): void => {
@@ -108,7 +108,7 @@ function groupAlike(
   identityOf: (key: string) => unknown,
 ): readonly Alike[] {
   const keys = [...after.keys()].filter((key) => before.has(key))
-  return [...groupBy(keys, (key) => JSON.stringify(identityOf(key))).values()]
+  return [...Map.groupBy(keys, (key) => JSON.stringify(identityOf(key))).values()]
 }
 
 function namedPortsOf(peer: FlowEnd): unknown {

@@ -3,7 +3,7 @@
 // can access an application. `mayAffectAccess` names the changed settings whose names suggest access control, such as
 // `BASIC_AUTH`. A ConfigMap can appear in both.
 
-import { type ConfigMap, deepEqual, groupBy, type KubeObject, type Secret } from '@kubewire/kube-model'
+import { type ConfigMap, deepEqual, type KubeObject, type Secret } from '@kubewire/kube-model'
 import { podTemplateOf, withApiDefaults } from '@kubewire/kube-model/infer'
 import { digestOf, leafDigests, parseYamlOrKeepText } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
@@ -78,11 +78,11 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
 function passwordFilesOfSecretsInBoth(input: Input, other: Input): readonly NamedDigests[] {
   const secretsOf = ({ objects }: Input): readonly KubeObject[] => objects.filter(({ kind }) => kind === 'Secret')
   const namesInOtherInput = new Set(secretsOf(other).map(nameWithoutKustomizeHash))
-  return [...groupBy(secretsOf(input), nameWithoutKustomizeHash)]
+  return [...Map.groupBy(secretsOf(input), nameWithoutKustomizeHash)]
     .filter(([name]) => namesInOtherInput.has(name))
     .map(([name, definitions]) => {
       const entries = definitions.map(withApiDefaults).flatMap(({ data }: Secret) => Object.entries(data ?? {}))
-      const files = [...groupBy(entries, ([key]) => key)].filter(([key]) => /htpasswd/i.test(key))
+      const files = [...Map.groupBy(entries, ([key]) => key)].filter(([key]) => /htpasswd/i.test(key))
       return [name, Object.fromEntries(files.map(([key, versions]) => [key, digestOf(versions)]))]
     })
 }
@@ -93,7 +93,7 @@ function pairWorkloads(
   after: Input,
 ): readonly { readonly name: string; readonly before: readonly KubeObject[]; readonly after: readonly KubeObject[] }[] {
   const byName = ({ objects }: Input): ReadonlyMap<string, readonly KubeObject[]> =>
-    groupBy(objects.filter(podTemplateOf), printObjectRef)
+    Map.groupBy(objects.filter(podTemplateOf), printObjectRef)
   const oldByName = byName(before)
   return [...byName(after)].flatMap(([name, definitions]) => {
     const old = oldByName.get(name) ?? oldByName.get(predecessorsOf(before)(after).get(name) ?? '')

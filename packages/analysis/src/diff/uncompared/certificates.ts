@@ -1,7 +1,7 @@
 // Finds the hosts of Ingresses whose clients may no longer get a valid certificate. A listener's Secret is a premise of
 // its connections instead.
 
-import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { isIssuedSecret } from '../../input/issued-secrets.ts'
 import { titledListLines } from './changed-values.ts'
@@ -23,7 +23,7 @@ interface TlsHost {
 
 /** Returns a line that names each Ingress with a host that loses its TLS entry, or now needs a Secret from elsewhere. */
 export function describeUncertainCertificates(inputs: readonly [Input, Input]): readonly string[] {
-  const [before, after] = inputs.map((input) => groupBy(tlsHostsOf(input), ({ key }) => key))
+  const [before, after] = inputs.map((input) => Map.groupBy(tlsHostsOf(input), ({ key }) => key))
   const served = inputs.map(hostsAndNamesOf)
   const secretOf = ({ namespace, secretName }: TlsHost): string => `${namespace}/${secretName}`
   const allOld = [...(before?.values() ?? [])].flat()

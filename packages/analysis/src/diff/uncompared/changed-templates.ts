@@ -4,7 +4,7 @@
 //
 // A chart may be rendered several times with different values. Its templates are then listed once for each rendering,
 // with the same `id` (the path), and `hasOutput` says whether the template produced anything in that rendering.
-import { deepEqual, groupBy } from '@kubewire/kube-model'
+import { deepEqual } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
 import { type ChangedValues, differingPaths, printPaths } from './changed-values.ts'
@@ -47,7 +47,7 @@ export function classifyChangedTemplates(
   before: Input['templates'] = [],
   after: Input['templates'] = [],
 ): ChangedValues & { readonly editedFields: readonly string[] } {
-  const [oldById, newById] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
+  const [oldById, newById] = [Map.groupBy(before, ({ id }) => id), Map.groupBy(after, ({ id }) => id)]
   const textOf = createTemplateTextLookup(after)
   const result = { mayAffectAccess: [] as string[], harmless: [] as string[], suggestedHarmlessPaths: [] }
   const editedFields: string[] = []

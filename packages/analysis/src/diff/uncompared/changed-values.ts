@@ -1,6 +1,6 @@
 // Compares, value by value, the objects and files whose effect Kubewire cannot simulate. This lets `kubewire diff` name
 // the changed values, and lets a team declare some of them harmless with the setting `diff.harmlessValues`.
-import { deepEqual, groupBy } from '@kubewire/kube-model'
+import { deepEqual } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import { canSuggestAsHarmless } from './may-be-harmless.ts'
 
@@ -45,8 +45,8 @@ export function compareDigests(
   after: readonly NamedDigests[],
   harmlessPatterns: readonly string[] = [],
 ): ChangedValues {
-  const oldByName = groupBy(before, ([name]) => name)
-  const newByName = groupBy(after, ([name]) => name)
+  const oldByName = Map.groupBy(before, ([name]) => name)
+  const newByName = Map.groupBy(after, ([name]) => name)
   const result = { mayAffectAccess: [] as string[], harmless: [] as string[], suggestedHarmlessPaths: [] as string[] }
   for (const name of [...new Set([...oldByName.keys(), ...newByName.keys()])].sort()) {
     const [oldDefinitions, newDefinitions] = [oldByName.get(name), newByName.get(name)]

@@ -1,7 +1,7 @@
 // Picks the fields of an unread file or template whose edits need review: those that decide what a kustomization deploys,
 // and those that `fieldsToReview` returns for its objects.
 
-import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { digestOf, leafDigests } from '../../input/digest.ts'
 import { valuesAt } from '../../input/values-at.ts'
@@ -37,7 +37,7 @@ export function deployedFieldsOf(id: string, text = ''): DigestsByPath {
         .flatMap(fieldsOfKustomization)
         .map((value): Field => ['', value])
     : [...documents.flatMap(fieldsOfDocument), ...assignmentsToReview(documents)]
-  const byPath = [...groupBy(fields, ([path]) => path)]
+  const byPath = [...Map.groupBy(fields, ([path]) => path)]
   return Object.fromEntries(byPath.map(([path, all]) => [path, digestOf(all.map(digestOf).sort())]))
 }
 

@@ -1,7 +1,7 @@
 // Compares the objects that charts render only behind a test for a custom API. It is not known whether they are
 // deployed, so they are not simulated. Only the fields that can affect access are compared.
 
-import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import { digestOf, fieldPath, leafDigests } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
@@ -40,7 +40,7 @@ function digestsOf(
   scope: FieldScope,
   harmlessValues: readonly string[],
 ): NamedDigests[] {
-  const unguardedByName = groupBy(objects, printObjectRef)
+  const unguardedByName = Map.groupBy(objects, printObjectRef)
   const isDeclared = (path: string): boolean => harmlessValues.some((pattern) => matchesPathSuffix(path, pattern))
   return guarded.flatMap((object): NamedDigests[] => {
     const name = printObjectRef(object)

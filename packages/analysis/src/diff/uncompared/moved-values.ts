@@ -1,6 +1,6 @@
 // Recognizes an unsimulated setting that only moves between an Ingress's annotation and a route's ExtensionRef.
 
-import { deepEqual, groupBy, type Ingress } from '@kubewire/kube-model'
+import { deepEqual, type Ingress } from '@kubewire/kube-model'
 import type { GatewayRoute, RouteRule } from '@kubewire/kube-model/gateway'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import { printObjectRef } from '../../input/environments.ts'
@@ -51,7 +51,7 @@ interface Use {
 const nameOf = (key: string): string => key.slice(key.indexOf('/') + 1)
 
 function usesByHost(objects: readonly ObjectValues[]): ReadonlyMap<string, readonly Use[]> {
-  return groupBy(objects.flatMap(usesOf), ({ host }) => host)
+  return Map.groupBy(objects.flatMap(usesOf), ({ host }) => host)
 }
 
 function usesOf({ object, values }: ObjectValues): readonly Use[] {

@@ -1,6 +1,6 @@
 // Compares what `fieldsToReview` returns for the objects that are deployed: the simulated ones, and those of other APIs.
 
-import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf, withApiDefaults } from '@kubewire/kube-model/infer'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { digestOf, fieldPath, leafDigests } from '../../input/digest.ts'
@@ -25,7 +25,7 @@ export function otherApiChanges(before: Input, after: Input, scope: FieldScope):
       .filter(hasUnsimulatedEffect)
       .map((one) => [printObjectRef(one), leafDigests(fieldsToReview(one, scope)), isVendorNetworking(one)])
   const newDigests = digestsOf(after)
-  const newByName = groupBy(newDigests, ([name]) => name)
+  const newByName = Map.groupBy(newDigests, ([name]) => name)
   // A cluster's objects also have the labels of whatever deployed them.
   const withoutAddedLabels = ([name, values]: NamedDigests): NamedDigests => {
     const isInFiles = (path: string): boolean => newByName.get(name)?.some(([, other]) => path in other) ?? true
@@ -42,7 +42,7 @@ export function uncheckedNames({ objects }: Input, scope: FieldScope): readonly 
 
 /** Compares the labels by which a mesh or a policy tells Namespaces or Pods apart. `harmlessValues` exempts none. */
 export function selectedLabelChanges(before: Input, after: Input, scope: FieldScope): ChangedValues {
-  const successors = groupBy(predecessorsOf(before)(after), ([, predecessor]) => predecessor)
+  const successors = Map.groupBy(predecessorsOf(before)(after), ([, predecessor]) => predecessor)
   const digestsOf = ({ objects }: Input): readonly NamedDigests[] =>
     objects.flatMap((object) =>
       selectedKeysOf(object, scope).flatMap(({ key, value }) => {
@@ -87,7 +87,7 @@ function simulatedByName({ objects }: Input): ReadonlyMap<string, readonly KubeO
   const isDerived = ({ kind, metadata }: KubeObject): boolean =>
     (kind === 'Pod' || kind === 'EndpointSlice') && metadata?.ownerReferences !== undefined
   const simulated = objects.filter((one) => isAnalysedKind(one) && !hasUnsimulatedEffect(one) && !isDerived(one))
-  return groupBy(simulated, printObjectRef)
+  return Map.groupBy(simulated, printObjectRef)
 }
 
 /** Returns the digests of the old and of the new definitions of one object. */

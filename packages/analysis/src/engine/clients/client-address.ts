@@ -2,7 +2,7 @@
 // `explain`, `diff` and `lint` use it to warn that source ranges may be checked against the wrong address.
 // Source: "Using Source IP" in the Kubernetes documentation.
 
-import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
+import { keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { replacesClientAddress } from '../../input/access.ts'
@@ -24,7 +24,7 @@ const exposedServicesByTarget = memoizeByIdentity(({ snapshot, objects }: Snapsh
     const pods = findControllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
     const controllerServices = findControllerServices({ snapshot }, pods)
     const exposed = [...snapshot.services].filter(isExposedService)
-    return groupBy(exposed, (service) => {
+    return Map.groupBy(exposed, (service) => {
       const gateway = gatewayOfService(service)
       if (gateway !== undefined) return printRef(gateway)
       return controllerServices.includes(service) ? 'controller' : 'other'

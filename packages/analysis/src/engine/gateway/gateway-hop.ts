@@ -5,7 +5,7 @@
 // A port's `trafficKind` is `requests` for HTTP and HTTPS, `streams` for TLS, TCP and UDP, and undefined if nothing
 // listens.
 
-import { deepEqual, groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
+import { deepEqual, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
   type Gateway,
   type GatewayResolution,
@@ -83,7 +83,7 @@ const gatewaysWithRoutes = memoizeByIdentity((resolution: GatewayResolution) => 
   const references = resolution.routes.flatMap((route) =>
     (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
   )
-  const byParent = groupBy(references, ({ key }) => key)
+  const byParent = Map.groupBy(references, ({ key }) => key)
   return resolution.gateways.map((gateway): Pick<ParentGateway, 'gateway' | 'routes'> => {
     const attachments = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
     return { gateway, routes: [...new Set(attachments.map(({ route }) => route))] }

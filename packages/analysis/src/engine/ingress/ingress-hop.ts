@@ -2,7 +2,7 @@
 // ingress-nginx and ingress-ts (its reimplementation in Kubewire) are simulated; all others are evaluated by the
 // Ingress specification.
 
-import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
+import { type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity, once } from '@kubewire/kube-model/internal'
@@ -41,7 +41,7 @@ export function buildIngressEntryPoints(
 ): readonly EntryPoint[] {
   const ranks = rankIngressesForHost(context, host)
   // Throughout this file, the class name `''` stands for Ingresses without a class.
-  return [...groupBy(ranks.keys(), (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
+  return [...Map.groupBy(ranks.keys(), (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
     const controller = findNginxController(context, mainController, className, ingresses)
     const isNginx = controller !== undefined
     const pods = findControllerPods(context, className, isNginx).filter(

@@ -2,7 +2,7 @@
 // replacement for it) accepts, they come from the controller's model: the nginx servers and locations that it would
 // generate. For any other Ingress, they come from the spec.
 
-import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
 import { isCanary as hasCanaryAnnotation } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
@@ -69,11 +69,11 @@ function createModelPathLister({ snapshot, translation: { value: model } }: Infe
       // `_` is nginx's catch-all server.
       .map(({ route, field }) => ({ host: host === '_' ? '' : host, aliases, route, field })),
   )
-  const byIngress = groupBy(pathLocations, ({ route }) => route.ingress && printRef(route.ingress))
+  const byIngress = Map.groupBy(pathLocations, ({ route }) => route.ingress && printRef(route.ingress))
   // A canary Ingress has no locations of its own. Its upstream, `NAMESPACE-SERVICE-PORT`, is listed in `alternatives`
   // of the main backend, and nginx uses only the first of those. Group the locations by that name, without the suffix
   // `~NAMESPACE~SERVICE` that the model adds if two names collide.
-  const byCanary = groupBy(pathLocations, ({ route }) =>
+  const byCanary = Map.groupBy(pathLocations, ({ route }) =>
     backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''),
   )
   return (ingress) => {

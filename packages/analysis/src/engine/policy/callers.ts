@@ -4,7 +4,7 @@
 // The input is a set of manifests, or the objects of a cluster. It need not contain Pods, so a `KnownPod` can also be
 // a workload's Pod template, or a placeholder that was inferred from a Service's selector.
 
-import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
+import { compareText, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
@@ -62,7 +62,7 @@ export function createServiceCallersLookup(input: Input): (service: ObjectRef) =
     ? { ...wholeContext, pods: podIndex(input.objects.filter(({ kind }) => kind === 'Pod')) }
     : wholeContext
   // A `Callee` is one port of a Service, with its endpoints. Its `destinationName` names the Service.
-  const portsByService = groupBy(buildCallees(context).values(), ({ destinationName }) => destinationName)
+  const portsByService = Map.groupBy(buildCallees(context).values(), ({ destinationName }) => destinationName)
   const clients = distinctClients(context)
   return (service) => {
     const servicePorts = portsByService.get(printRef(service)) ?? portsWithoutKnownPods(context, service)
@@ -75,7 +75,7 @@ export function createServiceCallersLookup(input: Input): (service: ObjectRef) =
     return {
       workloads: [...workloads.values()],
       // Merge the ports that allow the same clients.
-      called: [...groupBy(perPort, ({ callers }) => JSON.stringify(callers)).values()].map((group) => ({
+      called: [...Map.groupBy(perPort, ({ callers }) => JSON.stringify(callers)).values()].map((group) => ({
         ports: group.map(({ callee }) => portLabel(callee)),
         callers: group[0]?.callers ?? [],
       })),
@@ -110,7 +110,7 @@ function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonl
  */
 function distinctClients(context: ExplainContext): readonly KnownPod[] {
   const pods = [...indexClientPods(context).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
-  return [...groupBy(pods, replicaKeyOf).values()].flatMap((group) => group.slice(0, 1))
+  return [...Map.groupBy(pods, replicaKeyOf).values()].flatMap((group) => group.slice(0, 1))
 }
 
 const replicaKeyOf = memoizeByIdentity(({ ref, object, namespace, labels }: KnownPod): string =>
@@ -140,7 +140,7 @@ function groupAllowedCallers(
   const example = (clientInSameNamespace ?? accessByPod[0])?.pod.ref
   if (accessByPod.every(({ access }) => access === unknownPodAccess))
     return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
-  const byNamespace = groupBy(accessByPod, ({ pod }) => pod.namespace)
+  const byNamespace = Map.groupBy(accessByPod, ({ pod }) => pod.namespace)
   const groups: readonly CallerGroup[] = [
     ...[...byNamespace].flatMap(([namespace, members]) => callersInNamespace(namespace, members)),
     { name: 'Pods not in the input', access: unknownPodAccess, example: undefined },

@@ -8,7 +8,6 @@ import {
   type EndpointSlice,
   type Explanation,
   familyBits,
-  groupBy,
   type Ip,
   keyOf,
   parseCidr,
@@ -114,7 +113,7 @@ function chooseNodes(
       endpoints.every(({ nodeName }) => nodeName !== undefined))
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && isPolicyLocal
-  const byNode = reachesAllEndpointNodes ? [...groupBy(endpoints, ({ nodeName }) => nodeName)] : []
+  const byNode = reachesAllEndpointNodes ? [...Map.groupBy(endpoints, ({ nodeName }) => nodeName)] : []
   const furtherNodes = sampleKeepingKinds(byNode, maxNodes, ([, onNode]) =>
     onNode.map(({ peer, port }) => [peer.kind === 'pod' && labelsForPolicies(context.input, peer.pod.labels), port]),
   )
@@ -226,7 +225,7 @@ function hasDaemonSetEndpoint(
   const pods = endpoints.flatMap(({ peer }) =>
     peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet' ? peer.pod : [],
   )
-  return [...groupBy(pods, ({ ref }) => ref.name).values()].some((ofDaemonSet) => {
+  return [...Map.groupBy(pods, ({ ref }) => ref.name).values()].some((ofDaemonSet) => {
     const besideClient = ofDaemonSet.filter(({ nodeName }) =>
       isNodeCertain
         ? nodeName === node

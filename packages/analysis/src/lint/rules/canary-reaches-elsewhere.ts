@@ -2,7 +2,7 @@
 // is attached to the backend of the main path, so it affects every path that uses that backend (ingress-nginx
 // mergeAlternativeBackends).
 
-import { type ClusterSnapshot, groupBy, type Ingress, printRef, sortedObjects } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type Ingress, printRef, sortedObjects } from '@kubewire/kube-model'
 import { defaultBackendName, type Model } from '@kubewire/nginx-gen'
 import { isCanary } from '@kubewire/nginx-gen/internal'
 import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
@@ -67,7 +67,7 @@ function indexHostPathsByBackend(servers: Model['servers']): (backend: string) =
   const hostPaths = servers.flatMap(({ host, locations }) =>
     locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
   )
-  const byBackend = groupBy(hostPaths, ({ backend }) => backend)
+  const byBackend = Map.groupBy(hostPaths, ({ backend }) => backend)
   return (backend) => (byBackend.get(backend) ?? []).map(({ hostPath }) => hostPath)
 }
 
@@ -76,7 +76,7 @@ function indexCanaryBackendsByService(backends: Model['backends']): (service: st
   const canaries = backends.flatMap(({ name, canary, service }) =>
     canary && service ? [{ name, service: printRef(service) }] : [],
   )
-  const byService = groupBy(canaries, ({ service }) => service)
+  const byService = Map.groupBy(canaries, ({ service }) => service)
   return (service) => (byService.get(service) ?? []).map(({ name }) => name)
 }
 
@@ -85,7 +85,7 @@ function indexMainBackendsByCanary(backends: Model['backends']): (canary: string
   const attachments = backends
     .filter(({ name }) => name !== defaultBackendName)
     .flatMap(({ name, alternatives }) => alternatives.map((canary) => ({ main: name, canary })))
-  const byCanary = groupBy(attachments, ({ canary }) => canary)
+  const byCanary = Map.groupBy(attachments, ({ canary }) => canary)
   return (canary) => (byCanary.get(canary) ?? []).map(({ main }) => main)
 }
 

@@ -2,7 +2,7 @@
 // unmatched paths of that Ingress's hosts. In ingress-nginx, only an Ingress without rules is the catch-all for other
 // hosts.
 
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -31,7 +31,7 @@ spec:
     const { value: model, accepted } = translationOf(snapshot)
     // The hosts on which a default backend is in effect, grouped by the Ingress that defines it. A location's `field`
     // is the Ingress field from which it was generated.
-    const hostsByIngress = groupBy(
+    const hostsByIngress = Map.groupBy(
       model.servers.flatMap(({ host, locations }) =>
         locations.filter(({ field }) => field === path).map(({ route }) => ({ host, ingress: route.ingress })),
       ),

@@ -3,7 +3,6 @@
 
 import {
   type ClusterSnapshot,
-  groupBy,
   type Ingress,
   type IngressBackend,
   isOneEditAway,
@@ -73,7 +72,7 @@ function buildServiceTypoLookup({
   const names = [...services].map(({ metadata }) => ({ namespace: metadata?.namespace, name: metadata?.name ?? '' }))
   // The stem is a name without its numbers and one-letter words. Of the Services in a namespace that share a stem, such
   // as `api-1` and `api-2`, the Map keeps only the last as a candidate.
-  const byNamespace = groupBy(
+  const byNamespace = Map.groupBy(
     new Map(names.map((one) => [`${one.namespace}/${stem(one.name)}`, one])).values(),
     ({ namespace }) => namespace,
   )

@@ -8,7 +8,6 @@ import {
   cidrOf,
   type EndpointSlice,
   familyBits,
-  groupBy,
   type Ip,
   type Node,
   parseIp,
@@ -108,10 +107,10 @@ function groupAlikeNodes(
       return { nodeName, address: ip?.text, state: [addressType, ports, ip?.family, conditions] }
     }),
   )
-  const byNode = groupBy(endpoints, ({ nodeName }) => nodeName)
-  const byAddress = groupBy(endpoints, ({ address }) => address)
+  const byNode = Map.groupBy(endpoints, ({ nodeName }) => nodeName)
+  const byAddress = Map.groupBy(endpoints, ({ address }) => address)
   const serviceAddresses = new Set(externalAddresses(service))
-  const groups = groupBy(nodes, (node) => {
+  const groups = Map.groupBy(nodes, (node) => {
     const ip = internalIpOf(node)
     const isSpecial = ip !== undefined && (isLoopback(ip) || serviceAddresses.has(ip.text))
     // The proxy merges endpoints that share an address.

@@ -1,7 +1,7 @@
 // Lint rule `policy-names-service-port`: reports a NetworkPolicy that lists a Service's port instead of its targetPort.
 // Policies apply after DNAT, so they see the Pod's port.
 
-import { groupBy, keyOf, type LabelSelector, type Service } from '@kubewire/kube-model'
+import { keyOf, type LabelSelector, type Service } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { type PodIndex, podIndex } from '../../input/pod-index.ts'
 import { declaredPorts } from '../../input/pod-ports.ts'
@@ -40,7 +40,7 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     if (policies.length === 0) return []
     const pods = podIndex(objects)
     const podServicePairs = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
-    const pairsByPod = groupBy(podServicePairs, ({ pod }) => pod)
+    const pairsByPod = Map.groupBy(podServicePairs, ({ pod }) => pod)
     const servicesOf = (pod: KnownPod): Service[] => (pairsByPod.get(pod) ?? []).map(({ service }) => service)
     const findings: LintFinding[] = []
     for (const policy of policies) {

@@ -1,7 +1,7 @@
 // The admission webhook's check that no other Ingress already defines the same host and path. A `COMPAT` comment marks
 // behaviour that exists only to match ingress-nginx.
 
-import { type ClusterSnapshot, groupBy, type Ingress, keyOf, type ObjectRef, objectKey } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type Ingress, keyOf, type ObjectRef, objectKey } from '@kubewire/kube-model'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
@@ -87,7 +87,7 @@ function listCanaryOverlaps(
         .filter((path) => path.location.backend !== '' && !isCopy(path))
         .map((path) => ({ ...path, key: keyOf(canary.ingress) })),
     )
-  const changesByPath = groupBy(changes, typedPathKey)
+  const changesByPath = Map.groupBy(changes, typedPathKey)
   return changes
     .filter(({ key }) => key === keyOf(ingress))
     .flatMap((own) => (changesByPath.get(typedPathKey(own)) ?? []).filter(({ key }) => key !== own.key))

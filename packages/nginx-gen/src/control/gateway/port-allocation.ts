@@ -7,7 +7,7 @@
 // The allocations are recorded in a ConfigMap in the controller's namespace, where a Gateway's owner cannot change
 // them. Each entry maps a local port to a socket, as in `20000: shop/web:443`.
 
-import { type ConfigMap, deepEqual, groupBy, type Service } from '@kubewire/kube-model'
+import { type ConfigMap, deepEqual, type Service } from '@kubewire/kube-model'
 import type { ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { resourceLimits } from '../../read/flags/budgets.ts'
 import { gatewayPortRange } from '../../read/flags/gateway-options.ts'
@@ -31,7 +31,7 @@ export function planPortAllocations(
   const { first, last } = gatewayPortRange
   const size = last - first + 1
   const localPortBySocket = parsePortsConfigMap(portsConfigMap)
-  const gatewaysByNamespace = groupBy(gateways, ({ ref }) => ref.namespace)
+  const gatewaysByNamespace = Map.groupBy(gateways, ({ ref }) => ref.namespace)
   const sockets = [...gatewaysByNamespace.values()].flatMap((ofNamespace) =>
     socketsWithinBudget(ofNamespace, localPortBySocket),
   )

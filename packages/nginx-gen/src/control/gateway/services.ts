@@ -5,7 +5,7 @@
 // A Gateway that instead *shares the address of the Ingresses* is reached through the controller's own Service, and
 // needs none of these objects.
 
-import { deepEqual, groupBy, isLabelValue, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
+import { deepEqual, isLabelValue, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import { type Gateway, type GatewaySnapshot, gatewayGroup } from '@kubewire/kube-model/gateway'
 import { hashText } from '../../language/encoding/hash.ts'
 import { type GatewayOptions, portsConfigMapOf, sharesAddress } from '../../read/flags/gateway-options.ts'
@@ -62,7 +62,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   const existingServices = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
   // `resolution` has the GatewayClasses and Gateways of this controller, each with its API `object`.
   const gateways = gatewayModel.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
-  const portsByGateway = groupBy(exposedPorts(gatewayModel), (port) => printRef(port.gateway))
+  const portsByGateway = Map.groupBy(exposedPorts(gatewayModel), (port) => printRef(port.gateway))
   const wantedServices = gateways.flatMap(({ ref, object }) => {
     const ports = portsByGateway.get(printRef(ref))
     const current = snapshot.gateways?.get(ref.name, ref.namespace)

@@ -7,7 +7,6 @@
 // key's values. `getAllUntracked` does not make the stage run again when they change, so each table's `onChange` marks
 // the key as dirty.
 
-import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { byRank, type RouteRank, rankOf } from '../../generate/routing/conflicts/route-precedence.ts'
@@ -70,7 +69,7 @@ function renderRouteIntoEntries(
   const gateway = { features, denied: denialReasonOf(settings()) }
   const renderContext = { gateway, settings: render.model.settings, headers: render.requestHeaders, splitTarget }
   // Listeners with equal TLS and policy settings share one rendering of the route.
-  for (const group of groupBy(listeners, renderingKey).values()) {
+  for (const group of Map.groupBy(listeners, renderingKey).values()) {
     const { clientPairFile, clientValidation, policy } = group[0] as ServedListener
     const validatesClients = clientValidation !== undefined
     const rendered = renderRoute(route, { ...renderContext, clientPairFile, validatesClients, policy })

@@ -15,7 +15,7 @@
 // An object is *served* if the running nginx has it in this version. Its *last good* version is the last one that nginx
 // accepted. The *pipeline* is the part of the controller that translates Kubernetes objects into the configuration.
 
-import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
+import { type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { type ConfigCheck, confirmSuspects } from '../quarantine/confirm-suspects.ts'
 import { findInvalidIngresses, withUnknownVariableRetry } from '../quarantine/isolate.ts'
@@ -284,7 +284,7 @@ class RejectionSearch {
     }
     const found = await findInvalidIngresses(ingresses, test, this.#parallelTests)
     const testWithout: ConfigCheck = () => this.#testSubset({ ingresses: this.#minimalIngresses })
-    const byRejection = groupBy(found, ([, rejection]) => rejection)
+    const byRejection = Map.groupBy(found, ([, rejection]) => rejection)
     // Each suspect is an `ingress` to test. If it is confirmed, its `invalidIngresses` are quarantined.
     const suspects = [...byRejection].flatMap(([{ message }, entries]) => {
       const withSameError = entries.map(([ingress]) => ingress)

@@ -9,7 +9,7 @@
 // A path *gains* a protection (`addsProtection`) if, for example, its Ingress gets `auth-url`. Only such paths are
 // denied. In this file, `running` is what nginx has loaded, and `wanted` is what the cluster asks for.
 
-import { groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
+import { type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import { parseRulesEntry } from '../../generate/routing/gateway-entries/gateway-entry-json.ts'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
@@ -105,7 +105,7 @@ function collectRouteDenials({ outputs }: Pipeline, settings: SettingsPair, reco
       .map((gain) => ({ ...gain, route, entryKey: routingTableKey }))
   })
   const table = asRouteTable(outputs.sharedDictData.routes)
-  return [...groupBy(gains, ({ entryKey }) => entryKey)]
+  return [...Map.groupBy(gains, ({ entryKey }) => entryKey)]
     .filter(([key]) => key in table)
     .map(([key, entryGains]) => [key, buildRouteDenialIndex(parseRulesEntry(key, table), entryGains)] as const)
 }

@@ -5,7 +5,7 @@
 // 10.0.0.1 and 10.0.0.2 give `0a000001.0a000002.addresses.invalid`. A DNS server in the controller's njs (nginx
 // JavaScript) script answers with those addresses.
 
-import { groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 
 /** The number of IPv6 addresses that fit into one DNS name. */
@@ -18,7 +18,7 @@ const maxPerEndpointNames = 64
 
 /** Returns a `host:port` target for each TCP endpoint. */
 export function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly string[] {
-  return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, endpointsOfPort]) => {
+  return [...Map.groupBy(endpoints, ({ port }) => port)].flatMap(([port, endpointsOfPort]) => {
     const addresses = endpointsOfPort.map(({ address }) => address)
     const hosts = addresses.length === 1 ? addresses : failoverNames(addresses)
     return hosts.map((host) => joinHostPort(host, port))

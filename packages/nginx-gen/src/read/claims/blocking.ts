@@ -13,7 +13,6 @@
 // 3. A wildcard listener is allowed if the owner is an Ingress.
 // 4. An Ingress or route that only answers HTTP-01 challenges, as those of cert-manager do.
 
-import { groupBy } from '@kubewire/kube-model'
 import { type ClaimEntry, includesNamespace, namespaceClaimKey } from './claim-entry.ts'
 
 /**
@@ -25,7 +24,7 @@ export class NamespaceTrust {
 
   constructor(entries: readonly ClaimEntry[]) {
     this.#byKey = new Map(
-      Array.from(groupBy(entries, namespaceClaimKey), ([key, sameName]) => {
+      Array.from(Map.groupBy(entries, namespaceClaimKey), ([key, sameName]) => {
         const guests = [...new Set(sameName.flatMap(({ claimant }) => claimant.guestNamespaces))].sort()
         const parents = [...new Set(sameName.flatMap(({ claimant }) => claimant.parentNamespaces ?? []))]
         return [key, { guests, parents }]

@@ -4,7 +4,6 @@
 //
 // A "multi-tenant" Gateway accepts routes from other namespaces, as that of a platform team does.
 
-import { groupBy } from '@kubewire/kube-model'
 import {
   anyHostname,
   type Gateway,
@@ -74,7 +73,7 @@ export function buildRouteClaimant(
  */
 export function buildListenerClaimants(gateway: ResolvedGateway): readonly HostClaimant[] {
   // A listener's `ref` is the Gateway or ListenerSet that defines it.
-  const listenersByOwner = groupBy(
+  const listenersByOwner = Map.groupBy(
     listenersIncludingWaiting(gateway).filter(({ hostname }) => hostname !== anyHostname),
     ({ ref }) => ref,
   )

@@ -12,7 +12,6 @@
 //
 // Source: nginx server_name; the Ingress and Gateway API rules for wildcards.
 
-import { groupBy } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { regexLiteralSuffix } from '../../language/values/literal-start.ts'
@@ -73,7 +72,7 @@ export function mayOverlap(a: ServerNamePattern, b: ServerNamePattern): boolean 
  */
 export function createOverlapTest(patterns: readonly ServerNamePattern[]): (name: ServerNamePattern) => boolean {
   const isIndexed = ({ match }: ServerNamePattern): boolean => match !== 'regex' && match !== 'prefix'
-  const byName = groupBy(patterns.filter(isIndexed), ({ name }) => name)
+  const byName = Map.groupBy(patterns.filter(isIndexed), ({ name }) => name)
   const unindexed = patterns.filter((pattern) => !isIndexed(pattern))
   return (tested) => {
     const overlaps = (pattern: ServerNamePattern): boolean => mayOverlap(pattern, tested)

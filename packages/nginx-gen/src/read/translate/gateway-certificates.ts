@@ -1,7 +1,7 @@
 // Chooses the certificates that an HTTPS or TLS port of a Gateway presents for each server name (SNI).
 // The `facts` of a certificate are its parsed fields, such as its DNS names.
 
-import { deepEqual, groupBy, type Secret } from '@kubewire/kube-model'
+import { deepEqual, type Secret } from '@kubewire/kube-model'
 import { coveringHostnames, type ResolvedListener } from '@kubewire/kube-model/gateway'
 import { coversHost } from '../../language/encoding/certificate.ts'
 import type { GatewayPort } from '../model/gateway.ts'
@@ -51,6 +51,6 @@ function chooseCertificateIds(name: string, available: readonly Certificate[]): 
     ...available.filter(({ facts }) => coversHost(facts, name)),
   ]
   const withNamesOfFirst = available.filter(({ facts }) => deepEqual(facts.dnsNames, available[0]?.facts.dnsNames))
-  const byType = groupBy(matching.length > 0 ? matching : withNamesOfFirst, ({ facts }) => facts.publicKeyAlgorithm)
+  const byType = Map.groupBy(matching.length > 0 ? matching : withNamesOfFirst, ({ facts }) => facts.publicKeyAlgorithm)
   return [...byType.values()].flatMap(([best]) => best?.id ?? [])
 }

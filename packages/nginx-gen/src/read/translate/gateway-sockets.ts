@@ -10,7 +10,7 @@
 //
 // A `Fault` is an error, with the reason and message for a status condition.
 
-import { type ClusterSnapshot, type ConfigMap, groupBy } from '@kubewire/kube-model'
+import type { ClusterSnapshot, ConfigMap } from '@kubewire/kube-model'
 import {
   type Fault,
   frontendValidation,
@@ -92,7 +92,7 @@ export function listenersBySocket({
   const accepted = listeners.filter((listener) => isTrue(listener.conditions, 'Accepted'))
   const httpsListeners = accepted.filter(({ object }) => object.protocol === 'HTTPS')
   const httpsSockets = new Set(['https', ...httpsListeners.map(({ socket }) => socket)])
-  return groupBy(accepted, ({ object, socket }) =>
+  return Map.groupBy(accepted, ({ object, socket }) =>
     object.protocol === 'TLS' && httpsSockets.has(socket) ? passthroughSocket(socket) : socket,
   )
 }

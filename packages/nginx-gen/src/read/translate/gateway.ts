@@ -1,7 +1,7 @@
 // Resolves the Gateway API objects of a cluster, and merges the result into the model from which nginx's configuration
 // is rendered. kube-model's `resolveGateways` validates the objects and follows their references.
 
-import { compareText, groupBy } from '@kubewire/kube-model'
+import { compareText } from '@kubewire/kube-model'
 import {
   type GatewayResolution,
   type GatewaySnapshot,
@@ -60,7 +60,7 @@ function routeClaimants(gateways: GatewayResolution['gateways']): readonly HostC
       routes.map((route) => ({ route, ref, hostname, ...parent })),
     )
   })
-  const attachmentsByRoute = groupBy(attachments, ({ route }) => route)
+  const attachmentsByRoute = Map.groupBy(attachments, ({ route }) => route)
   return Array.from(attachmentsByRoute, ([route, listeners]) => buildRouteClaimant(route, listeners))
 }
 

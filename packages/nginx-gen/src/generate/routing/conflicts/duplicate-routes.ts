@@ -1,7 +1,7 @@
 // Finds the HTTPRoutes and GRPCRoutes that get no request, because a route of the same kind with higher precedence
 // has an equal match for each of theirs. Gateway API has no condition for that, so the routes stay `Accepted`.
 
-import { groupBy, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
+import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedMatch, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { isAcmeSolverRoute } from '../../../read/claims/gateway-claims.ts'
 import type { RestrictedRoute } from '../../../read/claims/without-claims.ts'
@@ -85,16 +85,16 @@ export function findDuplicateRoutes({ gateway }: Model): readonly Problem[] {
       routes.map((route) => ({ route, socket: routerPortKey(port), hostname })),
     ),
   )
-  const all = [...groupBy(attachments, ({ route }) => printRef(route.ref)).values()]
+  const all = [...Map.groupBy(attachments, ({ route }) => printRef(route.ref)).values()]
     .map((listeners) => listMatchKeys(listeners[0]?.route as ResolvedRoute, listeners))
     .sort((a, b) => byPrecedence(a.route, b.route))
   const uses = all.flatMap((contender) => [...contender.keys].map((key) => ({ key, contender })))
-  const losses = [...groupBy(uses, ({ key }) => key).values()].flatMap((sameMatch) => {
+  const losses = [...Map.groupBy(uses, ({ key }) => key).values()].flatMap((sameMatch) => {
     const contenders = sameMatch.map(({ contender }) => contender)
     const winner = contenders[0] as RouteMatchKeys
     return listLosers(winner, contenders).map((loser) => ({ loser, winner: winner.route.ref }))
   })
-  return [...groupBy(losses, ({ loser }) => loser)].flatMap(([loser, lost]) =>
+  return [...Map.groupBy(losses, ({ loser }) => loser)].flatMap(([loser, lost]) =>
     duplicateRouteProblems(
       loser,
       lost.map(({ winner }) => winner),

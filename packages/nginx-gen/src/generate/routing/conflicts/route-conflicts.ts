@@ -6,7 +6,7 @@
 // The controller's pipeline checks one route at a time. Offline translation calls the `withAll…` functions on a whole
 // *resolution*: the set of Gateways and routes with their conditions.
 
-import { groupBy, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import {
   anyHostname,
   type Condition,
@@ -84,7 +84,7 @@ export function withAllShadowedConditions(
   const attachments = listenersOnSharedAddress(resolution, ports, model).flatMap((listener) =>
     listener.routes.map(({ ref }) => ({ ref, listener })),
   )
-  const byRoute = groupBy(attachments, ({ ref }) => printRef(ref))
+  const byRoute = Map.groupBy(attachments, ({ ref }) => printRef(ref))
   const routes = resolution.routes.map((route) =>
     withShadowedCondition(
       route,
@@ -161,7 +161,7 @@ export function withAllAccessConflicts(
   const attachments = ports.flatMap(({ listeners, policy }) =>
     listeners.flatMap(({ ref, routes }) => routes.map((route) => ({ route, ref, policy }))),
   )
-  const byRoute = groupBy(attachments, ({ route }) => printRef(route.ref))
+  const byRoute = Map.groupBy(attachments, ({ route }) => printRef(route.ref))
   const routes = resolution.routes.map((route) =>
     withAccessConflicts(route, byRoute.get(printRef(route.ref)) ?? [], features, settings),
   )

@@ -4,7 +4,7 @@
 // In each server, a Lua router looks up the route of a request and jumps to its settings class. A server's `head` is
 // the directives before its locations, and its `router` is those that call the Lua router.
 
-import { deepEqual, groupBy } from '@kubewire/kube-model'
+import { deepEqual } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, lua } from '../../../language/syntax/node.ts'
 import { parseConfig } from '../../../language/syntax/parse.ts'
 import { renderGlobalErrorPages } from '../../../read/annotations/error-pages.ts'
@@ -38,7 +38,7 @@ export function renderDedicatedServers(
   const dedicatedPorts = ports.filter(({ localPort }) => localPort !== undefined)
   // The default server's directives, without its listeners and certificate hooks, because each Gateway has its own.
   const commonHead = renderRouterParts(render).head.filter((node) => !isListenerDirective(node))
-  const groups = [...groupBy(dedicatedPorts, serverKeyOf).values()]
+  const groups = [...Map.groupBy(dedicatedPorts, serverKeyOf).values()]
   const peerCheck = renderPeerCheck(ports.some(({ checksPeer }) => checksPeer) ? classes : [], render.model.settings)
   const servers = groups.flatMap((group) => {
     const head = group[0]?.checksPeer ? [...commonHead, ...peerCheck.server] : commonHead

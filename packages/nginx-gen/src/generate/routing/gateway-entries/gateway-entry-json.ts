@@ -9,7 +9,6 @@
 // backendRefs) and each target's *action* (its filters) have table entries of their own, under a *content key*: `S` and
 // a hash of their JSON. A hostname with many routes is split by path into a main entry and further *parts*.
 
-import { groupBy } from '@kubewire/kube-model'
 import { type IndexedPath, indexPaths } from '../table/path-index.ts'
 import { entryDefaults, type RouteTable, withoutEmptyPaths } from '../table/table.ts'
 import type { ActionEntry, MatchEntry, RulesEntry, TargetEntry } from './gateway-entry.ts'
@@ -58,7 +57,7 @@ export function printRulesEntry(
   const paths: IndexedPath[] = []
   // Each regex match is its own group key, and so gets its own chain, because a different regex may have a precedence
   // between two equal ones.
-  const chains = groupBy(matches, (match) => {
+  const chains = Map.groupBy(matches, (match) => {
     if (match.pattern !== undefined) return match
     return match.exact ?? `prefix ${match.prefix}`
   })

@@ -5,7 +5,7 @@
 // has no access rules (authentication or source ranges) that the calls would bypass. A "match" is one element of a
 // rule's `matches`.
 
-import { groupBy, type ObjectRef } from '@kubewire/kube-model'
+import type { ObjectRef } from '@kubewire/kube-model'
 import { compareMatches, type ResolvedMatch, type ResolvedRoute, type ResolvedRule } from '@kubewire/kube-model/gateway'
 import { filterMayRestrictAccess } from '@kubewire/kube-model/internal/gateway'
 import type { GatewayModel } from '../../../read/model/gateway.ts'
@@ -81,7 +81,7 @@ export function keepsGrpcCalls(httpMatch: CompetingMatch, grpcRoute: ObjectRef):
 /** Groups the matches of HTTPRoutes by their path, and skips those of GRPCRoutes. */
 export function httpMatchesByPath<T extends CompetingMatch>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
   const httpMatches = all.filter(({ route }) => route.kind === 'HTTPRoute')
-  return groupBy(httpMatches, ({ match }) => match.path)
+  return Map.groupBy(httpMatches, ({ match }) => match.path)
 }
 
 /**
@@ -98,7 +98,7 @@ export function tiedHttpMatches<T extends CompetingMatch>(
     const acceptsCall = acceptsPost && !haveConflictingHeaders(match, grpc)
     return acceptsCall && compareMatches(match, grpc) === 0
   })
-  const byHeaders = groupBy(tied, ({ match }) => JSON.stringify(match.headers))
+  const byHeaders = Map.groupBy(tied, ({ match }) => JSON.stringify(match.headers))
   return [...byHeaders.values()].flatMap(([first]) => first ?? [])
 }
 
