@@ -33,9 +33,9 @@ jobs:
       ARCH: ${{ matrix.arch }}
       DAEMONS: coredns-ts kube-proxy-ts ingress-ts
     steps:
-      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { ref: "${{ inputs.ref }}" }
-      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
         with: { node-version: 26 }
       - run: node tools/release.mjs --build-to release --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - name: Start each image
@@ -50,7 +50,7 @@ jobs:
           start "ingress-ts:$ARCH" /nginx-ingress-controller --version
           start "ingress-ts:$ARCH" nginx -v
       - id: syft
-        uses: anchore/sbom-action/download-syft@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
+        uses: anchore/sbom-action/download-syft@dfcb83b97731532d72be422cbc51ee64adb6fd56 # v0.24.4
       - name: Write the SBOMs
         run: |
           for daemon in $DAEMONS; do
@@ -58,5 +58,5 @@ jobs:
           done
         env:
           SYFT: ${{ steps.syft.outputs.cmd }}
-      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with: { name: "release-images-${{ matrix.arch }}", path: release }

@@ -7,9 +7,9 @@ jobs:
   networking:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with: { fetch-depth: 2 }
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: 26 }
       # Kubewire is a development dependency: see docs/install-tools.md.
       - run: npm ci && echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
