@@ -21,6 +21,7 @@ const untagged = [
   '3905d44f', // 0.7.0
   '8241bca03', // 0.8.0
   '3e80ae2dc', // 0.9.0
+  '212b6b785', // 0.10.0
 ]
 /** Released after 0.5.0, without a version of its own. */
 const unversioned = '9fbab0ca'
