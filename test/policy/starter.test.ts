@@ -100,7 +100,7 @@ it('the files of release 0.4.0 keep their results, and init does not change them
   expect(runSteps()).toEqual([0, 0, 0])
   // Its sign-in page is behind the login, which that release did not report.
   expect(shell('kubewire lint --fail-on note --baseline baseline.yaml')).toMatchObject({ status: 0 })
-  expect(shell('kubewire init --ci').stderr).toMatch(/kubewire\.yml, which is out of date: .*--accepted/)
+  expect(shell('kubewire init --ci').stderr).toMatch(/kubewire\.yml, which is out of date: .*Node 24.*--accepted/)
   expect(shell('git status --porcelain').stdout).toBe('')
 
   commit({ 'k8s/all.yaml': text.replace(/.*auth-url.*\n/, '') })

@@ -36,6 +36,24 @@ it('names a step that a kept workflow lacks, and nothing for a current one', () 
   expect(describeOutdatedSteps(text, config, { ...steps, hasTests: false }, undefined)).toEqual([])
 })
 
+it.each([
+  ['node-version: 24', '24'],
+  ["node-version: '22.x'", '22'],
+  ['node-version: v24.21.0', '24.21'],
+  ['node-version: 26.8', '26.8'],
+  ['node-version: 26.9', undefined],
+  ['node-version: "26.10.0"', undefined],
+  ['node-version: 26.x', undefined],
+  ['node-version: 27.0', undefined],
+  ['node-version: lts/*', undefined],
+  ['node-version: 26, # node-version: 24\n', undefined],
+])('for a kept workflow with %j, names the older Node %s', (setting, version) => {
+  const text = printWorkflow(config, steps, undefined).replace('node-version: 26', setting)
+  expect(describeOutdatedSteps(text, config, steps, undefined)).toEqual(
+    version === undefined ? [] : [`it sets up Node ${version}, so change node-version to 26`],
+  )
+})
+
 it('passes --allow-downloads to diff only, and names a kept workflow that lacks it', () => {
   const downloading = { ...steps, allowsDownloads: true }
   const text = printWorkflow(config, downloading, undefined)
