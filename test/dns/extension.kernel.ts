@@ -11,13 +11,21 @@ import { bundleDaemon } from '../harness/daemon.ts'
 const guide = readFileSync(join(root, 'docs/adding-a-dns-plugin.md'), 'utf8')
 const dir = mkdtempSync(join(tmpdir(), 'kwtest-extension-'))
 afterAll(() => rmSync(dir, { recursive: true }))
-writeFileSync(join(dir, 'extension.mjs'), /```js\n(.*?)```/s.exec(guide)[1])
+const guidePlugin = /```js\n(.*?)```/s.exec(guide)[1]
+writeFileSync(join(dir, 'extension.mjs'), guidePlugin)
 writeFileSync(join(dir, 'Corefile'), /```text\n(\.:53.*?)```/s.exec(guide)[1])
 const plugin = (body) => `export default ({ definePlugin }) =>\n  definePlugin({ name: 'sinkhole', ${body} })`
 writeFileSync(join(dir, 'throws.mjs'), plugin("create: () => ({ handle() { throw new Error('no list') } })"))
 writeFileSync(join(dir, 'syntax.mjs'), plugin('create: () => ]'))
 writeFileSync(join(dir, 'flat.mjs'), plugin('handle() {}'))
 writeFileSync(join(dir, 'named.mjs'), 'export const sinkhole = {}')
+writeFileSync(
+  join(dir, 'extension.mts'),
+  `import type { PluginKit } from '@kubewire/dns-core'\n${guidePlugin.replace('(dns)', '(dns: PluginKit)')}`,
+)
+writeFileSync(join(dir, 'syntax.mts'), `const a: number = 1\n${plugin('create: () => ]')}`)
+writeFileSync(join(dir, 'enum.mts'), `const a: number = 1\nenum A {}\n${plugin('create() {}')}`)
+writeFileSync(join(dir, 'throws.mts'), `const a: number = 1\nnull.a\n${plugin('create() {}')}`)
 const shop = join(root, 'examples/shop')
 
 it.each([
@@ -27,6 +35,8 @@ it.each([
     'plugin sinkhole: NOERROR, www.ads.example. 60 IN A',
   ],
   ['render -f SHOP --extension extension.mjs', 0, 'tea.shop.svc.cluster.local.'],
+  ['explain www.ads.example -f SHOP --extension extension.mts', 0, 'plugin sinkhole: NOERROR'],
+  ['render -f SHOP --extension syntax.mts', 'failure', 'syntax.mts: line 3: syntax error'],
   ['diff SHOP SHOP --extension extension.mjs', 0, ''],
   ['explain www.ads.example -f SHOP', 'failure', "Unknown directive 'sinkhole'; if it is a plugin of your own"],
   ['explain www.ads.example -f SHOP --extension throws.mjs', 0, 'exception: plugin/sinkhole: no list'],
@@ -45,6 +55,17 @@ it('coredns-ts names the flag when the Corefile has a plugin that is not loaded'
   const args = [await bundleDaemon('coredns-ts'), '-conf', 'Corefile']
   const run = spawnSync(process.execPath, args, { cwd: dir, encoding: 'utf8', timeout: 60_000 })
   expect([run.status, run.stdout + run.stderr]).toEqual([1, expect.stringContaining('load its file with -extension')])
+})
+
+it.each([
+  ['syntax.mts', 'line 3: syntax error'],
+  ['enum.mts', 'line 2: syntax error: TypeScript enum'],
+  ['throws.mts', 'line 2: Cannot read'],
+])('coredns-ts names the line of the mistake in %s, and prints no warning', async (file, message) => {
+  const args = [await bundleDaemon('coredns-ts'), '-conf', 'Corefile', '-extension', file]
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: dir, encoding: 'utf8', timeout: 60_000 })
+  expect([status, stdout + stderr]).toEqual([1, expect.stringContaining(`${file}: ${message}`)])
+  expect(stdout + stderr).not.toContain('Warning')
 })
 
 it.skipIf(!hasHelm)('the chart mounts the ConfigMap where the flag points, and only if one is named', () => {

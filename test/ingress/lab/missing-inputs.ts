@@ -88,11 +88,16 @@ export const missingInputScenarios = {
     const deliver = configVolume(directory)
     const guarded = ingress('victim', 'guarded', { 'deny-from': 'all' })
     lab.apply(guarded)
-    deliver({ 'extension.mjs': 'export default () => ({ families: [] })' })
-    await restart(lab, `--extension=${join(directory, 'extension.mjs')}`)
-    await until(() => get('guarded.victim.test'), '200 victim')
-    deliver({ 'extension.mjs': extension('') })
-    await until(() => get('guarded.victim.test'), '403')
+    for (const [name, types] of [
+      ['extension.mjs', ''],
+      ['extension.mts', "import type { ExtensionKit } from '@kubewire/nginx-gen'\ntype Kit = ExtensionKit\n"],
+    ]) {
+      deliver({ [name]: `${types}export default () => ({ families: [] })` })
+      await restart(lab, `--extension=${join(directory, name)}`)
+      await until(() => get('guarded.victim.test'), '200 victim')
+      deliver({ [name]: types + extension('') })
+      await until(() => get('guarded.victim.test'), '403')
+    }
     lab.remove(guarded)
   },
 

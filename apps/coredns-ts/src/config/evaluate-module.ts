@@ -4,9 +4,11 @@
 // plugins are unused. Any other module falls back to `import()`.
 
 import { realpathSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { compileFunction, runInNewContext } from 'node:vm'
+import { isTypeScriptFile, withoutExperimentalWarning } from '@kubewire/daemon-kit/internal'
 
 /** A module that is loading or has loaded. */
 export interface EvaluatedModule {
@@ -30,7 +32,7 @@ type CompiledModule = (exported: { default?: unknown }) => Promise<void>
 export function evaluateModule(file: string, text: string, hash: string, deadlineMs: number): EvaluatedModule {
   const { timers, close } = createTrackedTimers()
   const run = async (): Promise<unknown> => {
-    const body = compileBody(file, text, timers)
+    const body = compileBody(file, isTypeScriptFile(file) ? stripTypes(text) : text, timers)
     if (body === undefined) return importDefault(file, hash)
     const exported: { default?: unknown } = {}
     // `runInNewContext` is used for its timeout, which interrupts a synchronous infinite loop. The timer below cannot.
@@ -42,6 +44,15 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
     deadline = setTimeout(() => reject(new Error(`it did not finish loading within ${deadlineMs / 1000}s`)), deadlineMs)
   })
   return { defaultExport: Promise.race([run(), timedOut]).finally(() => clearTimeout(deadline)), close }
+}
+
+/** Replaces types with spaces, so that positions stay. Returns an empty string for an error, which `import()` reports. */
+function stripTypes(text: string): string {
+  try {
+    return withoutExperimentalWarning(() => stripTypeScriptTypes(text))
+  } catch {
+    return ''
+  }
 }
 
 /**

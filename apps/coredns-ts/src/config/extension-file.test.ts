@@ -13,8 +13,8 @@ afterEach(() => void vi.useRealTimers())
 const plugin = "(dns) => dns.definePlugin({ name: 'own', create() {} })"
 let files = 0
 
-function load(text, deadlineMs) {
-  const file = join(directory, `${files++}.mjs`)
+function load(text, deadlineMs, suffix = 'mjs') {
+  const file = join(directory, `${files++}.${suffix}`)
   writeFileSync(file, text)
   return loadExtension(file, deadlineMs)
 }
@@ -43,10 +43,14 @@ it.each([
   await expect(load(`${text}\nexport default ${plugin}`, 200)).rejects.toThrow(message)
 })
 
-it('evaluates an unchanged file once, and cancels its timers when its last user closes', async () => {
+it.each([
+  ['mjs', 'const ms = 1000'],
+  ['mts', "import type { PluginKit } from '@kubewire/dns-core'\nexport type Kit = PluginKit\nconst ms: number = 1000"],
+  ['ts', 'const ms = 1000 as const'],
+])('evaluates an unchanged .%s file once, and cancels its timers when its last user closes', async (suffix, start) => {
   vi.useFakeTimers()
-  const text = `setInterval(() => {}, 1000)\nexport default ${plugin}`
-  const [first, second] = [await load(text), await load(text)]
+  const text = `${start}\nsetInterval(() => {}, ms)\nexport default ${plugin}`
+  const [first, second] = [await load(text, undefined, suffix), await load(text, undefined, suffix)]
   first.close()
   expect(vi.getTimerCount()).toBe(1)
   second.close()
