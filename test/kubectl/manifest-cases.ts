@@ -39,6 +39,33 @@ export const manifestCases: readonly (readonly [string, string | Buffer, Verdict
   ['an unknown alias', service({ selector: '*l' }), 'rejected'],
   ['a duplicate key', service({ selector: '{app: a, app: b}' }), '80 b'],
   ['an unindented flow mapping', service({ selector: '{\napp: a\n}' }), '80 a'],
+  // YAML 1.2 forbids these ten, and so does js-yaml 5.
+  ['a ] at the indentation of its key', service({ spec: 'externalIPs: [\n    "192.0.2.1",\n  ]' }), '80 web'],
+  ['a ] in the first column', service({ spec: 'externalIPs: [\n    "192.0.2.1"\n]' }), '80 web'],
+  [
+    'flow items at the indentation of their key',
+    service({ spec: 'externalIPs: [\n  "192.0.2.1",\n  "192.0.2.2"]' }),
+    '80 web',
+  ],
+  [
+    'flow items in the first column',
+    `apiVersion: v1\nkind: List\nitems: [\n${json('a')},\n${json('b')}\n]\n`,
+    '80 a, 80 b',
+  ],
+  ['JSON at the indentation of its key', service({ selector: '{\n  "app": "a"\n  }' }), '80 a'],
+  [
+    'a quoted string that continues at the indentation of its key',
+    service({ selector: '\n    app: "a\\\n    b"' }),
+    '80 ab',
+  ],
+  ['a quoted string that continues in the first column', service({ selector: '\n    app: "a\\\nb"' }), '80 ab'],
+  [
+    'a closing quote at the indentation of its key',
+    service({ metadata: `annotations:\n    k: '[\n      {"a":1}\n    ]'` }),
+    '80 web',
+  ],
+  ['a comment directly after a quote', service({ selector: '\n    app: "a"#c' }), '80 a'],
+  ['a comment directly after a ]', service({ spec: 'externalIPs: [192.0.2.1]#c' }), '80 web'],
   ['a YAML 1.1 boolean', service({ spec: 'publishNotReadyAddresses: on' }), '80 web'],
   ['a quoted boolean', service({ spec: 'publishNotReadyAddresses: "true"' }), 'rejected'],
   ['a boolean annotation', service({ metadata: 'annotations: {a: true}' }), 'rejected'],
