@@ -28,7 +28,7 @@ jobs:
       - uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
         with: { go-version-file: test/originals/go.mod, cache-dependency-path: test/originals/go.sum }
       - uses: azure/setup-helm@2f5e7bc67f1f9972ab16657bb795f36d8f04de0e # v5.1.0
-      - run: go install sigs.k8s.io/kind@v0.30.0
+      - run: go install sigs.k8s.io/kind@v0.34.0
       - name: Create the cluster
         run: |
           echo 'networking: { ipFamily: ${{ matrix.family }} }' | cat test/e2e/kind.yaml - > "$RUNNER_TEMP/kind.yaml"

@@ -10,7 +10,7 @@ import { converterBuild, removeSubstitutes } from './upstream-programs.mjs'
 
 const dir = join(dirname(dirname(dirname(fileURLToPath(import.meta.url)))), 'test/originals')
 /** ingress-nginx refuses an API server that calls itself v0.0.0-master. */
-const linkerFlags = '-X k8s.io/component-base/version.gitVersion=v1.37.2'
+const linkerFlags = '-X k8s.io/component-base/version.gitVersion=v1.37.4'
 
 process.exitCode = main()
 

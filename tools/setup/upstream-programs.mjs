@@ -12,7 +12,7 @@ const originals = fileURLToPath(new URL('../../test/originals', import.meta.url)
 export const cache = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'kubewire')
 const conda = join(cache, 'upstream-1.34')
 const coredns = join(cache, 'coredns-core')
-const converter = join(cache, 'ingress2gateway-1.1.0')
+const converter = join(cache, 'ingress2gateway-1.2.0')
 /** Without optimization and debug information, a build is faster. */
 const quickBuild = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w']
 const condaPackages = [

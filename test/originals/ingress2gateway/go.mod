@@ -39,7 +39,7 @@ require (
 	github.com/json-iterator/go v1.1.12 // indirect
 	github.com/kgateway-dev/kgateway/v2 v2.2.0 // indirect
 	github.com/kong/kubernetes-ingress-controller/v2 v2.12.3 // indirect
-	github.com/kubernetes-sigs/ingress2gateway v1.1.0 // indirect
+	github.com/kubernetes-sigs/ingress2gateway v1.2.0 // indirect
 	github.com/liggitt/tabwriter v0.0.0-20181228230101-89fcab3d43de // indirect
 	github.com/mailru/easyjson v0.9.1 // indirect
 	github.com/moby/term v0.5.2 // indirect
