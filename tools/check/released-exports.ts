@@ -26,7 +26,7 @@ export function readExports(checkout: string): ReadonlyMap<string, Offer> {
   const program = ts.createProgram([...entries.values()], {
     module: ts.ModuleKind.NodeNext,
     customConditions: [condition],
-    lib: ['lib.es2023.d.ts'],
+    lib: ['lib.esnext.d.ts'],
     types: [],
   })
   const checker = program.getTypeChecker()

@@ -1,4 +1,4 @@
-// Prints the lines of the Prometheus text format 0.0.4, for the metrics that prom-client does not store.
+// Prints the lines of the Prometheus text format 0.0.4, for the metrics that the Prometheus client does not store.
 
 export function printMetricHeader(name: string, kind: string, help: string): string {
   return `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`

@@ -51,7 +51,7 @@ export function buildControllerOptions(
     routeData: true,
     keyMatches: createKeyMatcher({ X509Certificate, createPrivateKey }),
     // The cgroup's CPU quota, rounded up and capped at the CPUs that this process may run on; `undefined` without a
-    // quota. `os.availableParallelism()` is avoided, because from Node 22 on it rounds the quota down.
+    // quota. `os.availableParallelism()` is avoided, because it rounds the quota down.
     cpus: cpusFromCgroupQuota(
       readCpuQuota(),
       cpusFromAffinityMask(readTextOrEmpty('/proc/self/status')) ?? cpus().length,

@@ -43,7 +43,7 @@ export function registerNginxMetrics(
     for (const state of ['active', 'reading', 'writing', 'waiting'] as const) {
       connections.set({ ...labels, state }, status[state])
     }
-    // A prom-client counter cannot be set, so reset it and add the total.
+    // A counter of the Prometheus client cannot be set, so reset it and add the total.
     totals.reset()
     totals.inc({ ...labels, state: 'accepted' }, status.accepted)
     totals.inc({ ...labels, state: 'handled' }, status.handled)

@@ -1,5 +1,5 @@
 // A fast store for the request counters and histograms, which all have the same labels. One lookup finds the series of
-// every metric, whereas prom-client would hash the labels again for each metric.
+// every metric, whereas the Prometheus client would hash the labels again for each metric.
 
 import {
   histogramNumbers,

@@ -61,7 +61,6 @@ export function createIngressStatusWriter(parts: IngressStatusWriterParts): Ingr
     let lastError: string | undefined
     let addresses: readonly LoadBalancerIngress[] = []
     isFullReconcileDue = true
-    // With `AbortSignal.any`, Node 20 would keep a reference on `signal` for each sleep of the term.
     signal.addEventListener('abort', () => sleepInterrupter.abort(), { once: true })
     while (!signal.aborted) {
       // The sleep below lasts until the end of the interval, unless `scheduleReconcile` ends it early.

@@ -55,7 +55,7 @@ export function registerPacketCounters(metrics: ProxyMetrics, nfacct: Nfacct): v
   const { registry: promClientRegistry } = metrics.registry
   const readOnScrape = (counter: Counter, name: string): void => {
     promClientRegistry.registerMetric(counter)
-    // prom-client calls `collect` before it prints a metric.
+    // The Prometheus client calls `collect` before it prints a metric.
     Object.assign(counter, {
       async collect() {
         const packets = await nfacct.readPacketCount(name)

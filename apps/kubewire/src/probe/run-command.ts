@@ -2,7 +2,6 @@
 // the user's kubectl and the current Node.js executable, and are never run through a shell.
 
 import { spawn } from 'node:child_process'
-import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProbeCommand, ProbeCommandResult } from '@kubewire/analysis/internal'
 
@@ -24,8 +23,6 @@ const portForwardErrorWaitMs = 1500
  */
 export function createCommandRunner(spentMs = 0): (command: ProbeCommand) => Promise<ProbeCommandResult> {
   const deadline = new AbortController()
-  // Every running program listens for the deadline. 0 removes the limit above which Node.js warns of a listener leak.
-  setMaxListeners(0, deadline.signal)
   setTimeout(() => deadline.abort(), Math.max(timeoutMs - spentMs, minProbeMs)).unref()
   // Kill the child processes before exiting on a signal, because a port-forward never ends by itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])

@@ -81,9 +81,8 @@ function validateSecretManifest(manifest: ApiObject): readonly ObjectFault[] {
 
 /** Validates a copy of the Service, after applying the API server's defaults to it. */
 function validateServiceManifest(manifest: ApiObject): readonly FieldError[] {
-  // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread.
-  const spec = Object.assign({}, objectAt(manifest, 'spec'))
-  spec['ports'] = objectsAt(spec, 'ports').map((port) => Object.assign({}, port))
+  const spec = { ...objectAt(manifest, 'spec') }
+  spec['ports'] = objectsAt(spec, 'ports').map((port) => ({ ...port }))
   const service = { ...manifest, spec }
   setServiceDefaults(service)
   // A manifest may give only one of `clusterIP` and `clusterIPs`, so derive the other.
