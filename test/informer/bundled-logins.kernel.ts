@@ -1,4 +1,4 @@
-// The logins that load client-node, in a bundle: it holds only a part of that package.
+// An OIDC login through a proxy, in the bundle of the command line.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,5 @@
 // Turns a daemon's connection flags into an API server connection, using a kubeconfig, the Pod's service account, or a
-// server URL with TLS files. If the kubeconfig uses an `auth-provider`, the connection also loads
-// `@kubernetes/client-node` to obtain the token.
+// server URL with TLS files.
 
 import type { Cluster } from '@kubewire/informer'
 import { connectCluster as connectInformerCluster } from '@kubewire/informer/connect'

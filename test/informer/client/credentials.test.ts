@@ -217,6 +217,35 @@ describe('a KubeConfig', () => {
     expect(tokensOf(requests)).toEqual(['mine'])
   })
 
+  describe('with an auth provider', () => {
+    const { cert, key } = keyPair('alice')
+    const withProvider = (applyAuthentication, more = {}) =>
+      connect({}, (config) => {
+        config.users = [{ name: config.getCurrentUser().name, authProvider: { name: 'own' }, ...more }]
+        if (applyAuthentication) config.addAuthenticator({ isAuthProvider: () => true, applyAuthentication })
+      })
+
+    it.each([
+      ['that client-node lacks', undefined, {}],
+      ['that gives nothing', () => {}, {}],
+      ['that gives nothing beside a certificate', () => {}, { certData: btoa(cert), keyData: btoa(key) }],
+    ])('%s sends no request', async (_name, applyAuthentication, more) => {
+      const { ask, requests } = await withProvider(applyAuthentication, more)
+      await expect(ask()).rejects.toThrow('auth provider "own" of the KubeConfig gave no token')
+      expect(requests).toEqual([])
+    })
+
+    it.each([
+      ['a token', (_user, { headers }) => Object.assign(headers, { Authorization: 'Bearer mine' }), 'mine'],
+      ['a lower-case header', (_user, { headers }) => Object.assign(headers, { authorization: 'Bearer mine' }), 'mine'],
+      ['a certificate', (_user, options) => Object.assign(options, { cert, key }), undefined],
+    ])('that gives %s sends the request', async (_name, applyAuthentication, token) => {
+      const { ask, requests } = await withProvider(applyAuthentication)
+      await ask()
+      expect(tokensOf(requests)).toEqual([token])
+    })
+  })
+
   it('trusts the CA without a user', async () => {
     const { ask } = await connect({}, (config) => config.users.pop())
     expect(await ask()).toBe('2.0')

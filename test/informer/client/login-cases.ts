@@ -23,6 +23,13 @@ const through = (proxy, more = {}) => ({
   tunnel: 'api.invalid:443',
 })
 
+const oidc = (token) => ({
+  'auth-provider': {
+    name: 'oidc',
+    config: { 'id-token': token, 'client-id': 'a', 'idp-issuer-url': 'https://<server>' },
+  },
+})
+
 /** A mock credential plugin, which fails unless the shell command `first` succeeds. */
 function plugin(exec = {}, { status = { token: 't-plugin' }, first = 'true', output = {}, user = {} } = {}) {
   const full = { apiVersion: version('v1beta1'), command: '<home>/plugin', ...exec }
@@ -249,17 +256,12 @@ export const commonCases = [
     { user: { ...certificate, 'client-key-data': btoa(keyPair('bob').key) } },
     /mismatch/,
   ],
+  ['an OIDC provider', { user: oidc(idToken) }, 'oidc'],
+  ['an OIDC provider and a token', { user: { ...oidc(idToken), token: 't-ann' } }, 'ann'],
   [
-    'an OIDC provider',
-    {
-      user: {
-        'auth-provider': {
-          name: 'oidc',
-          config: { 'id-token': idToken, 'client-id': 'a', 'idp-issuer-url': 'https://<server>' },
-        },
-      },
-    },
-    'oidc',
+    'an expired ID token',
+    { user: oidc(`e30.${Buffer.from('{"exp":1}').toString('base64url')}.e30`) },
+    /has expired|gave no token/,
   ],
   ['a chosen context', { config: { 'current-context': 'other' }, options: { context: 'main' } }, 'ann'],
   [
@@ -440,6 +442,33 @@ export const fileCases = [
   ['as-uid without a user', withToken({ 'as-uid': '7' }), /need a user/],
   ['as-user-extra without a user', withToken({ 'as-user-extra': { a: ['b'] } }), /need a user/],
   ['a plugin and a provider', plugin({}, { user: { 'auth-provider': { name: 'oidc' } } }), /exec and auth-provider/],
+  ['the provider gcp', { user: { 'auth-provider': { name: 'gcp', config: { 'access-token': 't-ann' } } } }, /"gcp"/],
+  ['an unknown provider and a token', withToken({ 'auth-provider': { name: 'other' } }), /"other" is not supported/],
+  [
+    'an unknown provider over plain HTTP',
+    { cluster: { server: 'http://<kubectlProxy>' }, user: { 'auth-provider': { name: 'other' } } },
+    'admin',
+  ],
+  [
+    'an unknown provider of another user',
+    {
+      config: {
+        users: [
+          ...kubeconfigWith({}, { token: 't-ann' }).users,
+          { name: 'old', user: { 'auth-provider': { name: 'gcp' } } },
+        ],
+      },
+    },
+    'ann',
+  ],
+  [
+    "client-node's provider for a token file",
+    {
+      user: { 'auth-provider': { name: 'tokenFile', config: { tokenFile: '<home>/account/token' } } },
+      kubectl: /no Auth Provider/,
+    },
+    'pod',
+  ],
   ['a plugin without a command', plugin({ command: undefined }), /exec.command/],
   ['a plugin of v1alpha1', plugin({ apiVersion: version('v1alpha1') }), /exec.apiVersion/],
   ['a mistyped interactiveMode', plugin({ interactiveMode: 'never' }), /exec.interactiveMode/],

@@ -7,7 +7,6 @@ import type { TlsMaterial } from '../transport/tls-material.ts'
 import { createExecCredentialProvider } from './exec-credentials.ts'
 import { normalizeServerUrl } from './kubeconfig.ts'
 import { type LoadedKubeConfig, withoutExecPlugin } from './kubeconfig-view.ts'
-import { providerTokenFile } from './provider-token.ts'
 import { type CachedFileReader, createCachedFileReader } from './read-file.ts'
 
 /**
@@ -35,9 +34,10 @@ export function clientNodeCredentials(config: LoadedKubeConfig): ApiServerAuth {
   const execProvider = exec
     ? createExecCredentialProvider(exec, async () => clusterInfo(server, (await readRequestOptions(configView)).tls))
     : undefined
-  // client-node keeps the content of a token file for a minute, and cannot be made to read it sooner. So once its token
-  // has been rejected, the file is read here. A `token` of the user takes precedence over the file.
-  const tokenPath = 'token' in user && user.token ? undefined : providerTokenFile(user)
+  // client-node's `loadFromCluster` sets a token file as an auth provider. client-node keeps its content for a minute,
+  // and cannot be made to read it sooner. So once its token has been rejected, the file is read here. A `token` of the
+  // user takes precedence over the file.
+  const tokenPath = 'token' in user && user.token ? undefined : textAt(user, 'authProvider', 'config', 'tokenFile')
   let tokenFile: CachedFileReader | undefined
   return {
     server,
@@ -47,6 +47,7 @@ export function clientNodeCredentials(config: LoadedKubeConfig): ApiServerAuth {
         return { headers: { ...headers, Authorization: `Bearer ${(await tokenFile.read()).trim()}` }, tls }
       // As in kubectl, static credentials take precedence over the exec plugin.
       const hasStaticCredentials = 'Authorization' in headers || Boolean(tls.cert)
+      if (execProvider === undefined) requireProviderCredentials(configView.getCurrentUser?.(), { headers, tls })
       if (execProvider === undefined || hasStaticCredentials) return { headers, tls }
       const { token, clientCertificateData: cert, clientKeyData: key } = await execProvider.credentials(signal)
       return {
@@ -60,6 +61,29 @@ export function clientNodeCredentials(config: LoadedKubeConfig): ApiServerAuth {
       tokenFile?.expireCache()
     },
   }
+}
+
+/**
+ * Throws if the user has an auth provider that gave no credentials. client-node reports nothing if it lacks the provider
+ * or cannot renew its token, and the request would be anonymous.
+ */
+function requireProviderCredentials(user: unknown, { headers, tls }: Credentials): void {
+  if (!fieldOf(user, 'authProvider')) return
+  const hasToken = Object.keys(headers).some((name) => name.toLowerCase() === 'authorization')
+  const hasProvidedCertificate = tls.cert && !textAt(user, 'certData') && !textAt(user, 'certFile')
+  if (hasToken || hasProvidedCertificate) return
+  const name = JSON.stringify(textAt(user, 'authProvider', 'name') ?? '')
+  throw new Error(`the auth provider ${name} of the KubeConfig gave no token; log in again, or use a credential plugin`)
+}
+
+/** Returns the non-empty string at a path of fields. */
+function textAt(value: unknown, ...path: readonly string[]): string | undefined {
+  const text = path.reduce(fieldOf, value)
+  return typeof text === 'string' && text !== '' ? text : undefined
+}
+
+function fieldOf(value: unknown, name: string): unknown {
+  return typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined
 }
 
 /** Returns the headers and TLS options that client-node would set on a request. */

@@ -13,9 +13,10 @@ import { type CachedFileReader, createCachedFileReader } from './read-file.ts'
 /**
  * Returns the server URL and a credential provider for a kubeconfig context. Most programs call `connectCluster`
  * instead. The HTTP client calls `credentials` for each request, and `refresh` to discard the cached files and exec
- * plugin output, for example after a 401.
+ * plugin output, for example after a 401. Throws `INF_CONNECT` if the user has an unsupported `auth-provider`.
  */
-export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): ApiServerAuth {
+export function loginOf(context: KubeconfigContext): ApiServerAuth {
+  const { cluster, user, directory, userDirectory = directory } = context
   const server = normalizeServerUrl(cluster.server ?? '')
   // Never send credentials over plain HTTP. The impersonation headers hold no secret, so they are still sent.
   if (!server.startsWith('https:'))
@@ -26,14 +27,15 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
     exec && !hasStaticCredentials(user)
       ? createExecCredentialProvider(exec, async () => clusterInfo(cluster, await fileReaders.ca?.read()))
       : undefined
-  const authProviderToken = user['auth-provider'] ? createProviderTokenReader(server, user['auth-provider']) : undefined
-  const staticToken = async (): Promise<string | undefined> =>
-    fileReaders.token ? (await fileReaders.token.read()).trim() : user.token
+  const providerToken = createProviderTokenReader(context)
+  // As in kubectl, a token or a password takes precedence over the provider.
+  const tokenReader = fileReaders.token ?? (user.token || user.username ? undefined : providerToken)
+  const userToken = async (): Promise<string | undefined> => (await tokenReader?.read())?.trim() ?? user.token
   return {
     server,
     credentials: async (signal): Promise<Credentials> => {
       const pluginCredentials = await execProvider?.credentials(signal)
-      const token = pluginCredentials?.token ?? (await authProviderToken?.()) ?? (await staticToken())
+      const token = pluginCredentials?.token ?? (await userToken())
       const ca = await fileReaders.ca?.read()
       const cert = pluginCredentials?.clientCertificateData ?? (await fileReaders.cert?.read())
       const key = pluginCredentials?.clientKeyData ?? (await fileReaders.key?.read())
@@ -48,6 +50,7 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
     },
     refresh: () => {
       execProvider?.forget()
+      providerToken?.expireCache()
       for (const reader of Object.values(fileReaders)) reader?.expireCache()
     },
   }

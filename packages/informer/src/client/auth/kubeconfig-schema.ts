@@ -44,6 +44,9 @@ export interface ExecPlugin {
   readonly installHint?: string
 }
 
+/** `users[].user.auth-provider.config`. A missing field is empty. */
+export type ProviderConfig = Readonly<Record<'id-token' | 'idp-issuer-url' | 'client-id' | 'tokenFile', string>>
+
 /** `status` of an ExecCredential. */
 export interface ExecCredential {
   readonly token?: string
@@ -121,6 +124,19 @@ const user = optionalMapping({
   'auth-provider': optionalMapping({ name: optionalString, config: optionalMapping({}) }),
 })
 
+const authProvider = mapping({
+  name: stringOrEmpty,
+  config: v.optional(
+    mapping({
+      'id-token': stringOrEmpty,
+      'idp-issuer-url': stringOrEmpty,
+      'client-id': stringOrEmpty,
+      tokenFile: stringOrEmpty,
+    }),
+    {},
+  ),
+})
+
 const kubeconfig = mapping({
   apiVersion: v.exactOptional(v.picklist(['v1', ''], 'v1')),
   kind: v.exactOptional(v.picklist(['Config', ''], 'Config')),
@@ -159,6 +175,13 @@ export function decodeKubeconfig(document: unknown): DecodeResult<KubeconfigFile
     if (repeated !== undefined) return { error: `${field}: the name "${repeated}" is used twice` }
   }
   return decoded
+}
+
+/** Validates the field types of a user's `auth-provider`. */
+export function decodeAuthProvider(
+  provider: unknown,
+): DecodeResult<{ readonly name: string; readonly config: ProviderConfig }> {
+  return decode(authProvider, provider)
 }
 
 /** Validates the field types of a parsed ExecCredential. */

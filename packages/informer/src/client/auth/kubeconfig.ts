@@ -1,11 +1,11 @@
 // Reads and merges kubeconfig files and resolves a context, for `connectCluster` and `connectKubeconfig`. The reader of
 // `@kubernetes/client-node` is not used, because it cannot merge files as client-go's `clientcmd` does, and loading it
-// would add two seconds to a daemon's startup.
+// would add a second to a daemon's startup.
 
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { decodeDocuments, decodeText } from '@kubewire/kube-model/manifest'
 import { permanentError, WatchError } from '../../api/watch-error.ts'
 import { errorCode } from '../transport/connection.ts'
@@ -46,8 +46,16 @@ export interface KubeconfigContext {
   readonly userDirectory?: string
 }
 
-/** A kubeconfig file or entry with the directory against which its relative paths are resolved. */
-type WithDirectory<T> = T & { readonly directory: string }
+/** A kubeconfig file or entry with the place that it was read from. */
+type WithOrigin<T> = T & {
+  /** The directory against which relative paths are resolved. */
+  readonly directory: string
+  /** The absolute path of the file. A kubeconfig that was passed as text has none. */
+  readonly path?: string | undefined
+}
+
+/** The file and name of each selected user. They are kept here so that a `KubeconfigContext` stays plain data. */
+const userOrigins = new WeakMap<UserEntry, { readonly path: string; readonly name: string }>()
 
 /**
  * Reads a kubeconfig and resolves the selected context, without connecting. Rejects with `INF_CONNECT` if a file is
@@ -70,7 +78,9 @@ export async function readContextOrError(options: KubeconfigOptions): Promise<Ku
   const explicitPaths = path || env['KUBECONFIG']
   const paths = explicitPaths || join(env['HOME'] || homeDirectory(), '.kube', 'config')
   const files =
-    text === undefined ? await readFiles(paths, { isDefault: !explicitPaths }) : [parseFile(text, 'text', '.')]
+    text === undefined
+      ? await readFiles(paths.split(delimiter), { isDefault: !explicitPaths })
+      : [parseFile(text, 'text', '.')]
   const currentContext = files.map((file) => file['current-context']).find(Boolean)
   const contextName = options.context || currentContext || ''
   const context = findEntry(files, 'contexts', contextName)?.context
@@ -87,6 +97,7 @@ export async function readContextOrError(options: KubeconfigOptions): Promise<Ku
   }
   if (!server) throw kubeconfigError(`cluster "${context?.cluster ?? ''}" has no server in the kubeconfig`)
   const namedUser = findEntry(files, 'users', context?.user)
+  if (namedUser?.user && namedUser.path) userOrigins.set(namedUser.user, { path: namedUser.path, name: namedUser.name })
   const hasOwnUserDirectory = namedUser !== undefined && namedUser.directory !== namedCluster?.directory
   return {
     contextName,
@@ -96,6 +107,17 @@ export async function readContextOrError(options: KubeconfigOptions): Promise<Ku
     ...(hasOwnUserDirectory ? { userDirectory: namedUser.directory } : {}),
     directory: namedCluster?.directory ?? '.',
   }
+}
+
+/**
+ * Returns a function that reads a context's user again from the file that defined it, or `undefined` if there was no
+ * file. The function gives `undefined` while that file is unreadable or malformed, or lacks the user.
+ */
+export function userRereaderOf(user: UserEntry): (() => Promise<UserEntry | undefined>) | undefined {
+  const origin = userOrigins.get(user)
+  if (origin === undefined) return undefined
+  return async () =>
+    findEntry(await readFiles([origin.path], { isDefault: false }).catch(() => []), 'users', origin.name)?.user
 }
 
 /**
@@ -119,13 +141,13 @@ function missingContextMessage(contextName: string): string {
 
 // Returns the entry from the first file that defines `name`. An omitted name matches an entry with an empty name.
 function findEntry(
-  files: readonly WithDirectory<KubeconfigFile>[],
+  files: readonly WithOrigin<KubeconfigFile>[],
   list: 'clusters' | 'users' | 'contexts',
   name = '',
-): WithDirectory<NamedEntry> | undefined {
+): WithOrigin<NamedEntry> | undefined {
   for (const file of files) {
     const entry = file[list]?.find((candidate) => candidate.name === name)
-    if (entry !== undefined) return { ...entry, directory: file.directory }
+    if (entry !== undefined) return { ...entry, directory: file.directory, path: file.path }
   }
   return undefined
 }
@@ -139,13 +161,13 @@ function homeDirectory(): string {
   }
 }
 
-/** Reads the files of a `$PATH`-style list, and skips the missing ones. `isDefault` is true for `~/.kube/config`. */
+/** Reads the files, and skips the missing ones. `isDefault` is true for `~/.kube/config`. */
 async function readFiles(
-  paths: string,
+  paths: readonly string[],
   { isDefault }: { readonly isDefault: boolean },
-): Promise<readonly WithDirectory<KubeconfigFile>[]> {
-  const files: WithDirectory<KubeconfigFile>[] = []
-  for (const name of paths.split(delimiter)) {
+): Promise<readonly WithOrigin<KubeconfigFile>[]> {
+  const files: WithOrigin<KubeconfigFile>[] = []
+  for (const name of paths) {
     const bytes = await readFile(name).catch((error: Error) => {
       // In a Pod, the user often has no access to the image's home directory. `existsSync` is then false, so the
       // default file counts as missing.
@@ -153,12 +175,12 @@ async function readFiles(
       if (isAbsent) return undefined
       throw kubeconfigError(`cannot read ${name}: ${error.message}`)
     })
-    if (bytes) files.push(parseFile(decodeText(bytes), name, dirname(name)))
+    if (bytes) files.push({ ...parseFile(decodeText(bytes), name, dirname(name)), path: resolve(name) })
   }
   return files
 }
 
-function parseFile(text: string, name: string, directory: string): WithDirectory<KubeconfigFile> {
+function parseFile(text: string, name: string, directory: string): WithOrigin<KubeconfigFile> {
   // Only the first YAML document is used. A file without any is an empty kubeconfig.
   const [document = { value: {} }] = decodeDocuments(text)
   if ('error' in document) throw kubeconfigError(`${name}: expected YAML or JSON: ${document.error}`)
