@@ -775,9 +775,6 @@ importers:
 
   packages/informer:
     dependencies:
-      '@kubernetes/client-node':
-        specifier: 'catalog:'
-        version: 2.0.3(bare-buffer@3.7.3)(supports-color@8.1.1)
       '@kubewire/kube-model':
         specifier: workspace:^
         version: link:../kube-model
@@ -791,6 +788,9 @@ importers:
         specifier: 'catalog:'
         version: 1.6.0(typescript@7.1.2)
     devDependencies:
+      '@kubernetes/client-node':
+        specifier: 'catalog:'
+        version: 2.0.3(bare-buffer@3.7.3)(supports-color@8.1.1)
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.13

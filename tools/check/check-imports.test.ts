@@ -72,10 +72,10 @@ describe('an import that breaks the table is found', () => {
     ['an import for its effects', 'packages/dns-core/src/a.ts', "import 'rxjs'", 'may not import rxjs'],
     ['a lazy import', 'packages/dns-core/src/a.ts', "const fs = await import('node:fs')", 'may not import node:fs'],
     [
-      'client-node outside its folder',
-      'packages/informer/src/a.ts',
+      'client-node outside the entry informer/typed',
+      'packages/informer/src/client/a.ts',
       "import { KubeConfig } from '@kubernetes/client-node'",
-      'src/client/ alone',
+      'src/client/model-from-json.ts alone',
     ],
     [
       'a heavy package that is not loaded lazily',
@@ -130,8 +130,8 @@ describe('what the table allows passes', () => {
       "import fs from 'node:fs'\nimport { service } from '@kubewire/kube-model/testing'",
     ],
     [
-      'client-node in its folder',
-      'packages/informer/src/client/a.ts',
+      'client-node in the entry informer/typed',
+      'packages/informer/src/client/typed-resource.ts',
       "import { KubeConfig } from '@kubernetes/client-node'",
     ],
     [
