@@ -1,5 +1,5 @@
-// npm's `prepare` step when this repository is installed from git: bundles the executables that package.json names.
-// Plain Node without dependencies. It does nothing in a checkout that pnpm manages.
+// The `prepare` and `prepublish` steps when this repository is installed from git: bundles the executables that
+// package.json names. Plain Node without dependencies. As `prepare`, it does nothing in a checkout that pnpm manages.
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, rmSync } from 'node:fs'
@@ -19,4 +19,7 @@ if (!existsSync(join(root, 'node_modules/.pnpm'))) {
     options,
   )
   execFileSync(process.execPath, ['tools/bundle.mjs'], options)
+} else if (process.env['npm_lifecycle_event'] === 'prepublish') {
+  // pnpm installs a git dependency's own dependencies as in any checkout, and then runs this script.
+  execFileSync(process.execPath, ['tools/bundle.mjs'], { cwd: root, stdio: 'inherit' })
 }
