@@ -40,8 +40,8 @@ describe.skipIf(whyNoDaemons() !== undefined)('the miniature daemons', () => {
 
   beforeAll(async () => {
     cwd = project(['informer', 'dns-core', 'iptables-gen', 'nginx-gen'], {
-      typescript: '5',
-      '@types/node': '20',
+      typescript: 'latest',
+      '@types/node': '26',
       rxjs: '7',
     })
     const sources = ['dns.ts', 'proxy.ts', 'ingress.ts']

@@ -18,8 +18,9 @@ afterAll(() => rmSync(project, { recursive: true, force: true }))
 
 function whyNot() {
   if (!hasHistory()) return 'this checkout lacks the git history of the releases'
-  const dependencies = { vitest: '4.1.12', rxjs: '7', yaml: '2', 'dns-packet': '5', '@kubernetes/client-node': '1.4.0' }
-  const types = { '@types/node': '20', '@types/dns-packet': '5' }
+  // The programs of the releases were written for client-node 1.
+  const dependencies = { vitest: 'latest', rxjs: '7', yaml: '2', 'dns-packet': '5', '@kubernetes/client-node': '1' }
+  const types = { '@types/node': '26', '@types/dns-packet': '5' }
   const unreachable = installTarballs(project, () => true, { ...dependencies, ...types })
   return unreachable && `the registry does not answer:\n${unreachable.slice(-500)}`
 }
