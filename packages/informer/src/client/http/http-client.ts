@@ -2,7 +2,6 @@
 // after a 401, and follows redirects. Every failure becomes a `WatchError`, which this package uses for all requests,
 // not only for watches.
 
-import { setMaxListeners } from 'node:events'
 import { type OutgoingHttpHeaders, validateHeaderValue } from 'node:http'
 import { errorOfStatus, type WatchStep } from '../../api/watch-error.ts'
 import { type Clock, systemClock } from '../../clock.ts'
@@ -65,7 +64,7 @@ export function createHttpClient(auth: ApiServerAuth, options: HttpClientOptions
   const transport = createTransport(options)
   const warn = withoutRepeats(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
   // `close` aborts this controller, which cancels the pending delays and credential plugins.
-  let closeController = createSharedAbortController()
+  let closeController = new AbortController()
 
   const sendAndFollowRedirects = async (request: ApiHttpRequest): Promise<WireResponse> => {
     const { method, body, signal, idleTimeoutMs } = request
@@ -137,7 +136,7 @@ export function createHttpClient(auth: ApiServerAuth, options: HttpClientOptions
     close: () => {
       closeController.abort()
       // The client stays usable: a later request reconnects.
-      closeController = createSharedAbortController()
+      closeController = new AbortController()
       return transport.close()
     },
   }
@@ -165,13 +164,6 @@ function requestHeaders(
     headers[name.toLowerCase()] = values
   }
   return headers
-}
-
-/** Creates a controller whose signal may have any number of listeners without a warning from Node. */
-function createSharedAbortController(): AbortController {
-  const controller = new AbortController()
-  setMaxListeners(Number.POSITIVE_INFINITY, controller.signal)
-  return controller
 }
 
 /** Wraps `report` to suppress repeated texts. To bound memory, it forgets all texts when it reaches the limit. */

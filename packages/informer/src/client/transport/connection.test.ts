@@ -93,7 +93,7 @@ describe.each([
   })
 })
 
-it('reports an HTTP/1.1 request as refused if Node closes the socket before it assigns it, as Node 24.24 may', async () => {
+it('reports an HTTP/1.1 request as refused if Node closes the socket before it assigns it', async () => {
   const { connection } = await start(http, openHttp1)
   const { onSocket } = http.ClientRequest.prototype
   const spy = vi.spyOn(http.ClientRequest.prototype, 'onSocket').mockImplementation(function (socket) {

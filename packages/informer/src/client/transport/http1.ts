@@ -74,7 +74,7 @@ function sendRequest(agent: Agent, target: Http1Target, wireRequest: WireRequest
     request.setTimeout(idleTimeoutMs, () => {
       if (!response?.complete) request.destroy(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`))
     })
-    // Node writes nothing before it assigns the socket. Node 24.24 closes one that has unread bytes instead, even if
+    // Node writes nothing before it assigns the socket. It may close one that has unread bytes instead, even if
     // they are only TLS session tickets.
     let hasSocket = false
     request.once('socket', () => {
