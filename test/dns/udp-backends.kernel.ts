@@ -6,6 +6,7 @@ import { encodeQuery, type Query, queryOf, rrType } from '@kubewire/dns-core'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { brokenFfi } from '../harness/ffi-faults.ts'
 import { type DaemonWorld, startDaemonWorld } from './daemon-world.ts'
 
 const tea = 'tea.shop.svc.cluster.local.'
@@ -139,23 +140,13 @@ describe.each(['dgram', 'batched'])('datagrams of the %s back end', (backend) =>
 describe('a choice of the back end', () => {
   it.each([
     [['-udp-backend', 'fast'], /^invalid value "fast" for flag -udp-backend: expected auto, dgram or batched$/m],
-    [['-udp-backend', 'batched'], /^-udp-backend batched is not available: failed to load the koffi package: .*$/m],
+    [['-udp-backend', 'batched'], /^-udp-backend batched is not available: node:ffi is turned off.*$/m],
   ])('%j that is impossible is refused in one line', async (args, line) => {
-    // Without the search path that the package manager sets, the bundle finds no koffi beside it.
-    const started = startDaemonWorld(corefile(''), { args, env: { NODE_PATH: undefined } })
+    const started = startDaemonWorld(corefile(''), { args, env: brokenFfi['turned off'] })
     const error: unknown = await started.then((world) => world.close()).catch((cause: unknown) => cause)
     const [, ...output] = (error instanceof Error ? error.message : '').trim().split('\n')
     expect(output).toHaveLength(1)
     expect(output[0]).toMatch(line)
-  })
-
-  it('auto serves without koffi, too', async () => {
-    const world = await startDaemonWorld(corefile(''), {
-      env: { NODE_PATH: undefined },
-      prepare: (api) => api.apply(...objects),
-    })
-    expect((await world.ask(`${tea} A`))?.answer).toHaveLength(1)
-    await world.close()
   })
 
   it('a port that another program has is refused', async () => {

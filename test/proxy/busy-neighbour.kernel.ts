@@ -5,17 +5,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { brokenFfi } from '../harness/ffi-faults.ts'
 import { whyNoProxy } from '../harness/guards.ts'
 import { createNetns } from '../harness/netns.ts'
 import { objects } from './daemon-fixture.ts'
 
-// The bundle finds koffi only through NODE_PATH.
-const withKoffi = fileURLToPath(new URL('../../apps/kube-proxy-ts/node_modules', import.meta.url))
 const modes = {
   iptables: ['--proxy-mode=iptables'],
   nftables: ['--proxy-mode=nftables'],
@@ -59,7 +57,7 @@ async function createNode() {
       onTestFinished(stop)
       return stop
     },
-    async start(mode, NODE_PATH = withKoffi) {
+    async start(mode, env = {}) {
       const daemon = await startDaemon({
         daemon: 'kube-proxy-ts',
         netns,
@@ -67,7 +65,7 @@ async function createNode() {
           ...[`--kubeconfig=${cluster.kubeconfig}`, '--hostname-override=edge-1', '--conntrack-max-per-core=0'],
           ...['--iptables-sync-period=500ms', '--iptables-min-sync-period=20ms', ...modes[mode]],
         ],
-        env: { PATH: `${dir}:${process.env['PATH']}`, NODE_PATH },
+        env: { PATH: `${dir}:${process.env['PATH']}`, ...env },
       })
       onTestFinished(() => daemon.stop('SIGKILL'))
       await eventually(daemon.output).toContain('Synced the rules')
@@ -132,10 +130,10 @@ describe.skipIf(whyNoProxy() !== undefined)('beside constant nftables commits', 
     expect(await node.sh('curl -s 127.0.0.1:10249/metrics'), daemon.output()).toMatch(/removal_failures_total 0$/m)
   })
 
-  it('starts without koffi', async () => {
+  it('starts without node:ffi', async () => {
     const node = await createNode()
     node.startNeighbour()
-    expect((await node.start('iptables', '')).output()).toContain('a sync has waited')
+    expect((await node.start('iptables', brokenFfi['turned off'])).output()).toContain('a sync has waited')
     expect(await node.rules()).toContain('10.244.1.5')
   })
 

@@ -1,10 +1,11 @@
 // The daemon's clean-up of UDP conntrack entries in a real table, through netlink and through the conntrack program.
 
-import { fileURLToPath } from 'node:url'
+import { constants } from 'node:os'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { brokenFfi, wrongErrno } from '../harness/ffi-faults.ts'
 import { whyNoProxy } from '../harness/guards.ts'
 import { createNetns } from '../harness/netns.ts'
 
@@ -13,15 +14,14 @@ const families = {
   IPv4: { client: '192.0.2.9', vip: (n) => `10.96.0.${n}`, pod: (n) => `10.244.1.${n}` },
   IPv6: { client: '2001:db8::9', vip: (n) => `fd00:10:96::${n}`, pod: (n) => `fd00:244::${n}` },
 }
-// The bundle finds koffi only through NODE_PATH.
-const withKoffi = fileURLToPath(new URL('../../apps/kube-proxy-ts/node_modules', import.meta.url))
 
 describe.skipIf(whyNoProxy() !== undefined)('stale UDP conntrack entries', () => {
   it.each([
-    ['IPv4', 'netlink'],
-    ['IPv6', 'netlink'],
-    ['IPv4', 'program'],
-  ])('are deleted in %s by %s, and no others', async (family, way) => {
+    ['IPv4', 'netlink', 'working', {}],
+    ['IPv6', 'netlink', 'working', {}],
+    ['IPv4', 'netlink', 'giving a wrong errno', wrongErrno(constants.errno.ENOMEM)],
+    ...Object.entries(brokenFfi).map(([fault, env]) => ['IPv4', 'program', fault, env]),
+  ])('are deleted in %s by %s with node:ffi %s, and no others', async (family, way, _fault, env) => {
     const { client, vip, pod } = families[family]
     const netns = await createNetns('flows')
     onTestFinished(() => netns.close())
@@ -41,7 +41,7 @@ describe.skipIf(whyNoProxy() !== undefined)('stale UDP conntrack entries', () =>
         '--conntrack-max-per-core=0',
         '--proxy-mode=nftables',
       ],
-      env: { NODE_PATH: way === 'netlink' ? withKoffi : '' },
+      env,
       isReady: async () => (await netns.mustRun('nft', ['list', 'ruleset'])).includes(pod(50)),
       readyLimitMs: 60_000,
     })
@@ -74,5 +74,7 @@ describe.skipIf(whyNoProxy() !== undefined)('stale UDP conntrack entries', () =>
     await expectLeft(1001, 1002, 1003)
     expect(proxy.output()).not.toContain('Failed to delete')
     expect(proxy.output().includes('Netlink is not available')).toBe(way === 'program')
+    expect(proxy.output().includes('Using netlink')).toBe(way === 'netlink')
+    expect(proxy.output()).not.toMatch(/Warning.*ffi/i)
   })
 })

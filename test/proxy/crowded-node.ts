@@ -1,15 +1,13 @@
 // A dual-stack node for tests of the proxy beside other programs' nftables rules and commits. All programs are real.
 
-import { fileURLToPath } from 'node:url'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { onTestFinished } from 'vitest'
 import { createMiniCluster } from '../conformance/proxy/cluster.ts'
 import { startDaemon } from '../harness/daemon.ts'
+import { brokenFfi } from '../harness/ffi-faults.ts'
 import { httpGet } from '../harness/http-get.ts'
 import { createNetns } from '../harness/netns.ts'
 
-// The bundle finds koffi only through NODE_PATH.
-const koffiPath = fileURLToPath(new URL('../../apps/kube-proxy-ts/node_modules', import.meta.url))
 const modes = {
   iptables: ['--proxy-mode=iptables'],
   nftables: ['--proxy-mode=nftables'],
@@ -72,7 +70,7 @@ export async function createCrowdedNode() {
       await nft.waitUntil(async () => (await netns.run('nft', ['-c', 'flush table inet agent'])).exitCode === 0)
       return stop
     },
-    async startProxy(mode: keyof typeof modes, { hasKoffi = true, path = '', syncPeriod = '500ms' } = {}) {
+    async startProxy(mode: keyof typeof modes, { hasFfi = true, path = '', syncPeriod = '500ms' } = {}) {
       const daemon = await startDaemon({
         daemon: 'kube-proxy-ts',
         netns,
@@ -80,7 +78,7 @@ export async function createCrowdedNode() {
           ...[`--kubeconfig=${cluster.kubeconfig}`, '--hostname-override=edge-1', '--conntrack-max-per-core=0'],
           ...[`--iptables-sync-period=${syncPeriod}`, '--iptables-min-sync-period=20ms', ...modes[mode]],
         ],
-        env: { PATH: `${path}${process.env['PATH']}`, NODE_PATH: hasKoffi ? koffiPath : '' },
+        env: { PATH: `${path}${process.env['PATH']}`, ...(hasFfi ? {} : brokenFfi['turned off']) },
       })
       onTestFinished(() => daemon.stop('SIGKILL'))
       return daemon

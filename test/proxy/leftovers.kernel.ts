@@ -30,12 +30,12 @@ describe.skipIf(whyNoProxy() !== undefined)('beside many chains and constant com
     ['no old table', true, ''],
     ['no old table', false, ''],
     ['old nftables tables', true, oldTables],
-  ])('iptables mode with %s (koffi: %s) gets ready and applies changes', async (_name, hasKoffi, leftovers) => {
+  ])('iptables mode with %s (node:ffi: %s) gets ready and applies changes', async (_name, hasFfi, leftovers) => {
     const node = await createCrowdedNode()
     await node.sh('nft -f -', `${leftovers}\n`)
     await node.addChains('inet other', 'chain-')
     await node.startCommits()
-    await node.startProxy('iptables', { hasKoffi })
+    await node.startProxy('iptables', { hasFfi })
     await eventually(node.isReady).toBe(true)
     for (const family of ['ip', 'ip6'])
       await expect(node.sh(`nft -c flush table ${family} kube-proxy`)).rejects.toThrow('No such file')
@@ -43,12 +43,12 @@ describe.skipIf(whyNoProxy() !== undefined)('beside many chains and constant com
     await eventually(() => node.sh(listIptables)).toMatch(bothEndpoints(12))
   })
 
-  it('without koffi, iptables mode applies changes while readiness waits for the removal of an old table', async () => {
+  it('without node:ffi, iptables mode applies changes while readiness waits for the removal of an old table', async () => {
     const node = await createCrowdedNode()
     await node.sh('nft -f -', `${oldTables}\n`)
     await node.addChains('inet other', 'chain-')
     const stopCommits = await node.startCommits()
-    await node.startProxy('iptables', { hasKoffi: false, syncPeriod: '30s' })
+    await node.startProxy('iptables', { hasFfi: false, syncPeriod: '30s' })
     await eventually(() => node.sh(listIptables)).toMatch(bothEndpoints(11))
     await node.put(...dualStackSlices('shop/web', 12))
     await eventually(() => node.sh(listIptables)).toMatch(bothEndpoints(12))
@@ -74,11 +74,11 @@ describe.skipIf(whyNoProxy() !== undefined)('beside many chains and constant com
 })
 
 it.skipIf(whyNoProxy() !== undefined)(
-  'without koffi, nftables mode removes 5,000 chains of iptables mode',
+  'without node:ffi, nftables mode removes 5,000 chains of iptables mode',
   async () => {
     const node = await createCrowdedNode()
     await addIptablesLeftovers(node, 2500)
-    await node.startProxy('nftables', { hasKoffi: false })
+    await node.startProxy('nftables', { hasFfi: false })
     await eventually(node.isReady).toBe(true)
     expect(await proxyChains(node)).toEqual(keptChains)
     expect(await node.sh('nft list table ip6 kube-proxy')).toContain('comment "rules for kube-proxy"')

@@ -122,8 +122,8 @@ describe.skipIf(whyNoProxy() !== undefined)('nftables', () => {
     const nft = (await node.sh('command -v nft')).trim()
     const script = `#!/bin/sh\ncase "$*" in *"list table ip "*) ${nft} "$@" | sed 's/dnat to /dnat ip to /';; *) exec ${nft} "$@";; esac\n`
     writeFileSync(join(directory, 'nft'), script, { mode: 0o755 })
-    // Without koffi, every audit lists the table.
-    const daemon = await node.startProxy('nftables', { hasKoffi: false, path: `${directory}:` })
+    // Without node:ffi, every audit lists the table.
+    const daemon = await node.startProxy('nftables', { hasFfi: false, path: `${directory}:` })
     await eventually(daemon.output).toContain('ignored from now on')
     await node.put(...dualStackSlices('shop/web', 12))
     await sleep(5000)

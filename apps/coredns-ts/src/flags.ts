@@ -13,7 +13,7 @@ const table = {
   'udp-backend': {
     kind: 'string',
     default: 'auto',
-    help: 'UDP implementation: dgram (Node.js sockets), batched (faster, needs the koffi package), or auto (batched if available)',
+    help: 'UDP implementation: dgram (Node.js sockets), batched (faster, needs node:ffi), or auto (batched if available)',
   },
   workers: { kind: 'int', default: 1, help: 'Number of server processes; each has its own cache and API watches' },
   extension: {

@@ -99,6 +99,8 @@ export async function serve(options: DnsServeOptions): Promise<RunningDaemon> {
 
   await frontend.open()
   corefileWatch.setRunningInstance(frontend.runningInstance())
+  if (!options.isQuiet && workerGroup?.isFirstWorker !== false)
+    log.info(`Using -udp-backend ${services.udpBackend().description}`)
   return {
     startupText: options.isQuiet ? '' : `${printStartupLines(frontend.runningInstance().server)}${versionText}\n`,
     errorBoundary: services.errorBoundary,

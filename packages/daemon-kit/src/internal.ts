@@ -4,6 +4,7 @@ export { apiClientOptions, apiServerHost, pagedListOptions } from './api-client.
 export { createApiSilenceMetric, type TrackApiServerContact } from './api-contact.ts'
 export { wallClockMs } from './clock.ts'
 export { withoutExperimentalWarning } from './experimental.ts'
+export { errnoName, type Ffi, loadFfi } from './ffi.ts'
 export { installDefaultSignalHandlers } from './guard-signals.ts'
 export type { ScrapeReply } from './http-endpoints.ts'
 export { describeImportError, isTypeScriptFile } from './import-error.ts'

@@ -62,8 +62,7 @@ export function createProcessServices(options: DnsServeOptions, isReloadFailing:
       const timer = setTimeout(runTimer, delayMs, callback)
       return () => clearTimeout(timer)
     },
-    // Choosing the backend may load a native module for the libc calls, which is slow. Defer it until first use, so
-    // that it does not delay the initial list requests to the API server.
+    // The backend is chosen on first use, so that its set-up does not delay the initial list requests to the API server.
     udpBackend() {
       backend ??= chooseUdpBackend(options.udpBackendName)
       return backend

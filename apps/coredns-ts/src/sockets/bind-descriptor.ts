@@ -42,20 +42,33 @@ export function bindTcpDescriptor(libc: Libc, bindAddress: PeerAddress): number 
   ])
 }
 
-/** Creates a socket, sets its options and binds it. Throws an error in the same form as Node's sockets. */
-function bindDescriptor(libc: Libc, type: number, bindAddress: PeerAddress, options: readonly SocketOption[]): number {
-  const check = (call: string, result: number): number => {
-    if (result < 0) throw systemError(libc, call, bindAddress)
-    return result
+/**
+ * Returns the result of a libc call, or throws an error in the same form as Node's sockets. Callers act on codes such as
+ * EADDRINUSE, and one reading of `errno` may be wrong. So a failed call is repeated until two readings agree.
+ */
+export function callOrThrow(libc: Libc, name: string, bindAddress: PeerAddress, call: () => number): number {
+  const readings: number[] = []
+  for (;;) {
+    const result = call()
+    if (result >= 0) return result
+    const errno = libc.errno()
+    // If three readings differ, there is no error to confirm.
+    if (readings.includes(errno) || readings.length === 2) throw systemError(errno, name, bindAddress)
+    readings.push(errno)
   }
-  const fd = check('socket', openSocket(libc, bindAddress.address.includes(':') ? 6 : 4, type))
+}
+
+/** Creates a socket, sets its options and binds it. */
+function bindDescriptor(libc: Libc, type: number, bindAddress: PeerAddress, options: readonly SocketOption[]): number {
+  const check = (name: string, call: () => number): number => callOrThrow(libc, name, bindAddress, call)
+  const fd = check('socket', () => openSocket(libc, bindAddress.address.includes(':') ? 6 : 4, type))
   try {
     for (const [level, name, value] of [...options, [linux.SOL_SOCKET, linux.SO_REUSEPORT, 1] as const]) {
       // The last argument is the size of the value, a C `int`, in bytes.
-      check('setsockopt', libc.setsockopt(fd, level, name, Int32Array.of(value), 4))
+      check('setsockopt', () => libc.setsockopt(fd, level, name, Int32Array.of(value), 4))
     }
     const local = encodeSocketAddress(bindAddress)
-    check('bind', libc.bind(fd, local, local.length))
+    check('bind', () => libc.bind(fd, local, local.length))
     return fd
   } catch (error) {
     libc.close(fd)

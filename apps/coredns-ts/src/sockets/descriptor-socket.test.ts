@@ -1,8 +1,9 @@
+import { constants } from 'node:os'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { DescriptorSocket } from './descriptor-socket.ts'
 import { linux } from './libc.ts'
 
-/** Creates a socket over a fake kernel that accepts `room` bytes, and then fails with `errno`. */
+/** Creates a socket over a fake kernel that accepts `room` bytes, and then fails. */
 function start() {
   const kernel = { room: 0, errno: linux.EAGAIN, received: [], watched: 0, log: [] }
   const libc = {
@@ -50,16 +51,38 @@ it('still answers a client that has closed its sending side', () => {
   expect(kernel.log).toEqual(['data query', 'end', 'sent reply', 'closed'])
 })
 
+it('keeps the connection if errno claims a reset after a read and a write that would block', () => {
+  const { kernel, socket } = start()
+  kernel.errno = constants.errno.ECONNRESET
+  kernel.wake(linux.EPOLLIN)
+  socket.write(Buffer.from('reply'))
+  kernel.room = 99
+  kernel.wake(linux.EPOLLOUT)
+  expect(kernel.log).toEqual(['sent reply', 'drain'])
+})
+
+it('reads the last data of a connection that both sides have shut down', () => {
+  const { kernel, socket } = start()
+  socket.end()
+  kernel.received.push('last', '')
+  for (let turn = 0; turn < 2; turn++) kernel.wake(linux.EPOLLIN | linux.EPOLLHUP)
+  expect(kernel.log).toEqual(['FIN', 'data last', 'end', 'closed'])
+})
+
+const reset = linux.EPOLLIN | linux.EPOLLOUT | linux.EPOLLERR | linux.EPOLLHUP
+
 it.each([
-  ['a read', ({ kernel }) => kernel.wake(linux.EPOLLIN)],
-  ['a write', ({ socket }) => socket.write(Buffer.from('a'))],
+  ['a read', ({ kernel }) => kernel.wake(reset)],
+  [
+    'a write',
+    ({ kernel, socket }) => [socket.write(Buffer.from('a')), kernel.received.push('unread'), kernel.wake(reset)],
+  ],
   [
     'the time that reading is paused',
     ({ kernel, socket }) => [socket.pause(), kernel.received.push('unread'), kernel.wake(linux.EPOLLHUP)],
   ],
-])('closes its descriptor once after a reset during %s', (_name, act) => {
+])('closes its descriptor once after a reset during %s, although errno is EAGAIN', (_name, act) => {
   const { kernel, socket } = start()
-  kernel.errno = linux.ECONNABORTED
   act({ kernel, socket })
   expect(socket.destroyed).toBe(true)
   socket.destroy()

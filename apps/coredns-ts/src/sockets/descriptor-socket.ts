@@ -1,5 +1,8 @@
 // An accepted TCP connection that reads and writes its file descriptor through libc, and waits with epoll. It replaces
 // `net.Socket`, which costs more to open and close than a DNS query costs to answer.
+//
+// It never reads `errno`, which may be wrong. After a failed read or write it waits for epoll, which reports either
+// that the socket is ready or that the connection is broken.
 
 import { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
@@ -132,17 +135,20 @@ export class DescriptorSocket implements StreamSocket {
   }
 
   private handleEpollEvents(events: number): void {
+    // epoll always reports EPOLLERR and EPOLLHUP, and repeats them until the descriptor is closed.
+    const hasEnded = (events & (linux.EPOLLERR | linux.EPOLLHUP)) !== 0
     if ((events & linux.EPOLLOUT) !== 0 && this.unsentChunks.length > 0) {
       this.sendUnsent()
       if (this.unsentChunks.length === 0 && !this.destroyed) this.listeners.drain?.(noChunk)
     }
+    if (hasEnded && this.unsentChunks.length > 0) this.destroy()
     if (this.destroyed) return
-    if ((this.watchedEvents & linux.EPOLLIN) !== 0) this.receive()
-    // epoll always reports EPOLLERR and EPOLLHUP, and repeats them until the descriptor is closed.
-    else if ((events & (linux.EPOLLERR | linux.EPOLLHUP)) !== 0) this.destroy()
+    const hasRead = (this.watchedEvents & linux.EPOLLIN) !== 0 && this.receive()
+    if (hasEnded && !hasRead) this.destroy()
   }
 
-  private receive(): void {
+  /** Returns false if the read fails. */
+  private receive(): boolean {
     const length = this.libc.read(this.fd, readBuffer, readBuffer.length)
     if (length > 0) {
       this.idleTimer?.refresh()
@@ -153,16 +159,14 @@ export class DescriptorSocket implements StreamSocket {
       this.listeners.end?.(noChunk)
       if (!this.writable && this.unsentChunks.length === 0) this.destroy()
       this.updateEpollEvents()
-    } else if (this.libc.errno() !== linux.EAGAIN) this.destroy()
+    }
+    return length >= 0
   }
 
   private sendUnsent(): void {
     for (let bytes = this.unsentChunks[0]; bytes !== undefined; bytes = this.unsentChunks[0]) {
       const sent = this.libc.write(this.fd, bytes, bytes.length)
-      if (sent < 0) {
-        if (this.libc.errno() !== linux.EAGAIN) this.destroy()
-        break
-      }
+      if (sent < 0) break
       this.idleTimer?.refresh()
       this.writableLength -= sent
       if (sent === bytes.length) this.unsentChunks.shift()

@@ -1,10 +1,10 @@
-// Makes the libc socket and epoll functions callable through koffi, an optional foreign function interface package.
+// Makes the libc socket and epoll functions callable through `node:ffi`, Node's foreign function interface.
 // Their main user is the `batched` UDP backend, which receives and sends many packets per system call, as Node's own
 // sockets cannot. The constants are those of Linux on x64 and arm64, and `loadLibc` rejects other platforms.
 
-import { createRequire } from 'node:module'
-import { getSystemErrorName } from 'node:util'
+import { errnoName, loadFfi } from '@kubewire/daemon-kit/internal'
 import type { PeerAddress } from '@kubewire/dns-core'
+import { createOnReadable, type OnReadable } from './poll-handle.ts'
 
 /**
  * The libc functions, with C conventions: -1 means failure, and `errno()` gives the reason. Pointers are passed as
@@ -24,14 +24,16 @@ export interface Libc {
   getsockname(fd: number, address: Uint8Array, length: Int32Array): number
   write(fd: number, bytes: Uint8Array, length: number): number
   read(fd: number, bytes: Uint8Array, length: number): number
+  /** Removes the oldest entry from the error queue of a socket with `IP_RECVERR`. Fails if there is none. */
+  takeQueuedError(fd: number): number
   ioctl(fd: number, request: number, argument: BigUint64Array): number
   epollCreate(flags: number): number
   epollControl(epoll: number, operation: number, fd: number, event: Int32Array): number
   epollWait(epoll: number, events: Int32Array, count: number, timeoutMs: number): number
-  /** Calls back from Node's event loop whenever a descriptor is readable, until the returned function is called. */
-  onReadable(fd: number, callback: () => void, options?: { readonly keepsProcessAlive: boolean }): () => void
+  readonly onReadable: OnReadable
+  /** May be wrong, as `Ffi.errno` explains. */
   errno(): number
-  /** Returns the memory address of a buffer, which stays valid for the buffer's lifetime. */
+  /** Returns the memory address of a buffer. The memory never moves, but the caller must keep the buffer alive. */
   addressOf(buffer: ArrayBuffer): bigint
 }
 
@@ -59,6 +61,7 @@ export const linux = {
   IPV6_RECVPKTINFO: 49,
   SIOCGIFCONF: 0x8912,
   MSG_DONTWAIT: 0x40,
+  MSG_ERRQUEUE: 0x2000,
   EAGAIN: 11,
   EPOLL_CLOEXEC: 0x80000,
   EPOLL_CTL_ADD: 1,
@@ -71,61 +74,53 @@ export const linux = {
   ECONNABORTED: 103,
 } as const
 
-/** Loads the functions. Throws with the reason if the platform is unsupported or koffi cannot be loaded. */
+/** Loads the functions. Throws with the reason if `node:ffi` cannot call them. */
 export function loadLibc(): Libc {
-  const { platform, arch } = process
-  if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64')) {
-    throw new Error(`it needs Linux on x64 or arm64, this is ${platform} on ${arch}`)
+  const ffi = loadFfi()
+  const { accept4, write, read, recv, ioctl, epoll_create1, epoll_ctl, epoll_wait, ...others } =
+    ffi.library.getFunctions({
+      socket: { arguments: ['i32', 'i32', 'i32'], return: 'i32' },
+      bind: { arguments: ['i32', 'pointer', 'u32'], return: 'i32' },
+      setsockopt: { arguments: ['i32', 'i32', 'i32', 'pointer', 'u32'], return: 'i32' },
+      listen: { arguments: ['i32', 'i32'], return: 'i32' },
+      accept4: { arguments: ['i32', 'pointer', 'pointer', 'i32'], return: 'i32' },
+      shutdown: { arguments: ['i32', 'i32'], return: 'i32' },
+      close: { arguments: ['i32'], return: 'i32' },
+      recvmmsg: { arguments: ['i32', 'pointer', 'u32', 'i32', 'pointer'], return: 'i32' },
+      sendmmsg: { arguments: ['i32', 'pointer', 'u32', 'i32'], return: 'i32' },
+      connect: { arguments: ['i32', 'pointer', 'u32'], return: 'i32' },
+      getsockname: { arguments: ['i32', 'pointer', 'pointer'], return: 'i32' },
+      // These three return a `ssize_t`. Linux keeps it below 2 GiB, and reading it as `i32` saves a BigInt.
+      write: { arguments: ['i32', 'pointer', 'u64'], return: 'i32' },
+      read: { arguments: ['i32', 'pointer', 'u64'], return: 'i32' },
+      recv: { arguments: ['i32', 'pointer', 'u64', 'i32'], return: 'i32' },
+      ioctl: { arguments: ['i32', 'u64', 'pointer'], return: 'i32' },
+      epoll_create1: { arguments: ['i32'], return: 'i32' },
+      epoll_ctl: { arguments: ['i32', 'i32', 'i32', 'pointer'], return: 'i32' },
+      epoll_wait: { arguments: ['i32', 'pointer', 'i32', 'i32'], return: 'i32' },
+    })
+  const libc: Libc = {
+    ...others,
+    accept: accept4,
+    // Node 26.10 accepts only a BigInt as a `u64`.
+    write: (fd, bytes, length) => write(fd, bytes, BigInt(length)),
+    read: (fd, bytes, length) => read(fd, bytes, BigInt(length)),
+    takeQueuedError: (fd) => recv(fd, null, 0n, linux.MSG_ERRQUEUE),
+    ioctl: (fd, request, argument) => ioctl(fd, BigInt(request), argument),
+    epollCreate: epoll_create1,
+    epollControl: epoll_ctl,
+    epollWait: epoll_wait,
+    onReadable: createOnReadable(ffi),
+    errno: ffi.errno,
+    addressOf: (buffer) => ffi.api.getRawPointer(buffer),
   }
-  const koffi = loadKoffi()
-  // `null` selects the symbols that the process is already linked with, so both glibc and musl work.
-  const library = koffi.load(null)
-  // Keep a reference to each poll handle, because it stops polling once it is garbage-collected.
-  const polls = new Set<unknown>()
-  let hasImmediate = false
-  const forgetImmediate = (): void => {
-    hasImmediate = false
-  }
-  return {
-    socket: library.func('int socket(int, int, int)'),
-    bind: library.func('int bind(int, void *, unsigned int)'),
-    setsockopt: library.func('int setsockopt(int, int, int, void *, unsigned int)'),
-    listen: library.func('int listen(int, int)'),
-    accept: library.func('int accept4(int, void *, void *, int)'),
-    shutdown: library.func('int shutdown(int, int)'),
-    close: library.func('int close(int)'),
-    recvmmsg: library.func('int recvmmsg(int, void *, unsigned int, int, void *)'),
-    sendmmsg: library.func('int sendmmsg(int, void *, unsigned int, int)'),
-    connect: library.func('int connect(int, void *, unsigned int)'),
-    getsockname: library.func('int getsockname(int, void *, void *)'),
-    write: library.func('long write(int, void *, size_t)'),
-    read: library.func('long read(int, void *, size_t)'),
-    ioctl: library.func('int ioctl(int, unsigned long, void *)'),
-    epollCreate: library.func('int epoll_create1(int)'),
-    epollControl: library.func('int epoll_ctl(int, int, int, void *)'),
-    epollWait: library.func('int epoll_wait(int, void *, int, int)'),
-    onReadable(fd, callback, { keepsProcessAlive } = { keepsProcessAlive: true }) {
-      const poll = koffi.node.poll(fd, { readable: true }, () => {
-        // koffi calls outside a callback scope, so Node 26 would run promises and ticks only after some other event.
-        if (!hasImmediate) setImmediate(forgetImmediate)
-        hasImmediate = true
-        callback()
-      })
-      if (!keepsProcessAlive) poll.unref()
-      polls.add(poll)
-      return () => {
-        polls.delete(poll)
-        poll.close()
-      }
-    },
-    errno: () => koffi.errno(),
-    addressOf: (buffer) => koffi.address(buffer),
-  }
+  tryEveryCall(libc)
+  return libc
 }
 
-/** Builds a Node-style error from the `errno` of the call that has just failed. Node's error numbers are negative. */
-export function systemError(libc: Libc, call: string, { address, port }: PeerAddress): Error {
-  const code = getSystemErrorName(-libc.errno())
+/** Builds a Node-style error. `errno` is that of the call that has just failed. */
+export function systemError(errno: number, call: string, { address, port }: PeerAddress): Error {
+  const code = errnoName(errno)
   return Object.assign(new Error(`${call} ${code} ${address}:${port}`), { code, syscall: call, address, port })
 }
 
@@ -134,20 +129,32 @@ export function openSocket(libc: Libc, family: 4 | 6, type: number): number {
   return libc.socket(family === 6 ? linux.AF_INET6 : linux.AF_INET, type | linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC, 0)
 }
 
-/** The part of koffi's API that this file uses. */
-interface Koffi {
-  // biome-ignore lint/suspicious/noExplicitAny: the function's type depends on the C declaration in `definition`
-  load(path: string | null): { func(definition: string): any }
-  errno(): number
-  node: { poll(fd: number, events: { readable: boolean }, callback: () => void): { close(): void; unref(): void } }
-  address(value: ArrayBuffer): bigint
-}
-
-function loadKoffi(): Koffi {
-  try {
-    return createRequire(import.meta.url)('koffi') as Koffi
-  } catch (cause) {
-    const [line = ''] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
-    throw new Error(`failed to load the koffi package: ${line}`, { cause })
-  }
+/**
+ * Calls each function with an invalid first argument, which has no effect. If `node:ffi` has changed how it takes
+ * arguments or returns results, this throws while a fallback can still be chosen, instead of at the first query.
+ */
+function tryEveryCall(libc: Libc): void {
+  const [bytes, words, longs] = [new Uint8Array(1), new Int32Array(4), new BigUint64Array(8)]
+  const address = libc.addressOf(longs.buffer)
+  const results = [
+    libc.socket(-1, 0, 0),
+    libc.bind(-1, bytes, 0),
+    libc.setsockopt(-1, 0, 0, words, 0),
+    libc.listen(-1, 0),
+    libc.accept(-1, bytes, words, 0),
+    libc.shutdown(-1, 0),
+    libc.close(-1),
+    libc.recvmmsg(-1, address, 0, 0, null),
+    libc.sendmmsg(-1, address, 1, 0),
+    libc.connect(-1, bytes, 0),
+    libc.getsockname(-1, bytes, words),
+    libc.write(-1, bytes, 0),
+    libc.read(-1, bytes, 0),
+    libc.takeQueuedError(-1),
+    libc.ioctl(-1, 0, longs),
+    libc.epollCreate(-1),
+    libc.epollControl(-1, 0, -1, words),
+    libc.epollWait(-1, words, 1, 0),
+  ]
+  if (results.some((result) => result !== -1)) throw new Error('node:ffi does not return -1 for a failed call')
 }

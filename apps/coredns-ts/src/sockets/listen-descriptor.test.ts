@@ -16,7 +16,7 @@ function createLibc() {
     libc.wake = wake
     return () => Object.assign(libc, { wake: undefined })
   }
-  return Object.assign(libc, { errno: () => constants.errno.EMFILE, onReadable })
+  return Object.assign(libc, { errno: vi.fn(() => constants.errno.EMFILE), onReadable })
 }
 
 it.each([
@@ -38,6 +38,32 @@ it.each(['setsockopt', 'bind', 'listen'])('closes the descriptor if %s fails', a
   expect(libc.close.mock.calls).toEqual([[7]])
 })
 
+it.each([
+  [['EAGAIN', 'EADDRINUSE', 'EADDRINUSE'], 'EADDRINUSE'],
+  [['EADDRINUSE', 'EAGAIN', 'EADDRINUSE'], 'EADDRINUSE'],
+  [['EADDRINUSE', 'EACCES', 'EACCES'], 'EACCES'],
+  [['EADDRINUSE', 'EADDRINUSE', 'EAGAIN'], 'EADDRINUSE'],
+  [['EAGAIN', 'EINTR', 'EACCES'], 'EACCES'],
+])('if errno reads %j after failed binds, throws %s', (readings, code) => {
+  const libc = createLibc()
+  libc.bind.mockReturnValue(-1)
+  for (const name of readings) libc.errno.mockReturnValueOnce(constants.errno[name])
+  expect(() => bindTcpDescriptor(libc, where)).toThrow(`bind ${code}`)
+})
+
+it.each([0, linux.EAGAIN, constants.errno.EMFILE])('still accepts after errno has wrongly read %i', async (errno) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const [libc, onConnection] = [createLibc(), vi.fn()]
+  await listenDescriptor(libc, {}, where, { onConnection, onError() {} })
+  libc.errno.mockReturnValue(errno)
+  libc.accept.mockReturnValue(-1).mockReturnValueOnce(-1).mockReturnValueOnce(8)
+  libc.wake()
+  vi.advanceTimersByTime(100)
+  libc.wake()
+  expect(onConnection).toHaveBeenCalledOnce()
+})
+
 it('accepts at most 32 connections per turn, and pauses for 100 ms after EMFILE', async () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
@@ -46,6 +72,8 @@ it('accepts at most 32 connections per turn, and pauses for 100 ms after EMFILE'
   libc.accept.mockImplementation(() => (onConnection.mock.calls.length < 40 ? 8 : -1))
   libc.wake()
   expect([onConnection.mock.calls.length, libc.accept.mock.lastCall[3]]).toEqual([32, unshared])
+  libc.wake()
+  expect([onConnection.mock.calls.length, onError.mock.calls.length]).toEqual([40, 0])
   libc.wake()
   expect([libc.wake, onError.mock.calls.length]).toEqual([undefined, 1])
   vi.advanceTimersByTime(100)

@@ -1,9 +1,8 @@
 // A listening TCP socket on a raw file descriptor, used when the server calls libc directly instead of using Node's
-// sockets (`-udp-backend batched`). Unlike a `net.Server` in Node 20, it can share its port with other processes
-// through SO_REUSEPORT.
+// sockets (`-udp-backend batched`).
 
 import type { PeerAddress } from '@kubewire/dns-core'
-import { bindTcpDescriptor } from './bind-descriptor.ts'
+import { bindTcpDescriptor, callOrThrow } from './bind-descriptor.ts'
 import { DescriptorSocket } from './descriptor-socket.ts'
 import { type Libc, linux, systemError } from './libc.ts'
 import type { EpollSet } from './poll-set.ts'
@@ -31,8 +30,9 @@ export async function listenDescriptor(
   events: StreamListenerEvents,
 ): Promise<StreamListener> {
   const fd = bindTcpDescriptor(libc, bindAddress)
-  if (libc.listen(fd, listenBacklog) < 0) {
-    const error = systemError(libc, 'listen', bindAddress)
+  try {
+    callOrThrow(libc, 'listen', bindAddress, () => libc.listen(fd, listenBacklog))
+  } catch (error) {
     libc.close(fd)
     throw error
   }
@@ -54,9 +54,13 @@ export async function listenDescriptor(
       sockaddrLength[0] = sockaddr.length
       const socketFd = libc.accept(fd, sockaddr, sockaddrLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
       if (socketFd < 0) {
+        // After a connection, a failure normally means an empty queue. Otherwise the next turn starts with that error.
+        if (count > 0) return
         // Unlike an empty queue (EAGAIN) or a client that gave up (ECONNABORTED), any other error may persist.
-        if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED)
-          pauseAndReport(systemError(libc, 'accept', bindAddress))
+        // A wrong `errno` costs one pause or one more turn, while the connections wait in the queue.
+        const errno = libc.errno()
+        if (errno !== linux.EAGAIN && errno !== linux.ECONNABORTED)
+          pauseAndReport(systemError(errno, 'accept', bindAddress))
         return
       }
       const remote = decodeSocketAddress(sockaddr, 0)

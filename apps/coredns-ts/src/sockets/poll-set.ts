@@ -34,8 +34,13 @@ export class EpollSet {
         this.handlers[readyEvents[at + dataWord] as number]?.(readyEvents[at] as number)
       }
     }
-    // Only listening sockets keep the process alive, so that a program can exit after closing an embedded server.
-    libc.onReadable(this.epollFd, dispatch, { keepsProcessAlive: false })
+    try {
+      // Only listening sockets keep the process alive, so that a program can exit after closing an embedded server.
+      libc.onReadable(this.epollFd, dispatch, { keepsProcessAlive: false })
+    } catch (error) {
+      libc.close(this.epollFd)
+      throw error
+    }
   }
 
   /** Adds a descriptor, or changes the events that it waits for. Returns false if `epoll_ctl` fails. */

@@ -13,13 +13,13 @@ import type { DatagramAddresses, DatagramReceiver, UdpBackend } from './udp-back
 
 /**
  * Creates the backend. It also uses libc, instead of Node's sockets, for UDP queries to upstreams and for TCP
- * listeners.
+ * listeners. Throws if Node's event loop cannot watch a descriptor.
  */
 export function createBatchedBackend(libc: Libc): UdpBackend {
   const batch = new DatagramBatch(libc)
   const epollSet = new EpollSet(libc)
   return {
-    name: 'batched',
+    description: 'batched (node:ffi)',
     // The kernel reports each datagram's destination address, so a wildcard socket can reply from that address.
     knowsLocalAddress: true,
     dial: createBatchedDialer(libc, epollSet),

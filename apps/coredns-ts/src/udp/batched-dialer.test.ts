@@ -6,7 +6,7 @@ import { linux } from '../sockets/libc.ts'
 import { createBatchedDialer } from './batched-dialer.ts'
 
 function create(failing, errno = 'EPERM') {
-  const results = { socket: 7, setsockopt: 0, bind: 0, connect: 0, write: 1, [failing]: -1 }
+  const results = { socket: 7, setsockopt: 0, bind: 0, connect: 0, write: 1, takeQueuedError: 0, [failing]: -1 }
   const libc = Object.fromEntries(Object.entries(results).map(([name, result]) => [name, vi.fn(() => result)]))
   const [polls, onError] = [{ watch: vi.fn(() => failing !== 'watch'), closeDescriptor: vi.fn() }, vi.fn()]
   const dialer = createBatchedDialer({ ...libc, errno: () => constants.errno[errno] }, polls)
@@ -36,9 +36,12 @@ it.each([
 
 it.each([
   ['ECONNREFUSED', 1],
+  ['EAGAIN', 1],
+  ['ECONNREFUSED', 0],
   ['EAGAIN', 0],
-])('when a read fails with %s, calls onError %i times', (errno, count) => {
-  const { polls, dial, onError } = create('read', errno)
+])('when a read fails with %s and %i errors are queued, calls onError for each', (errno, count) => {
+  const { libc, polls, dial, onError } = create('read', errno)
+  libc.takeQueuedError.mockReturnValue(count - 1)
   dial()
   const [, , onReadable] = polls.watch.mock.lastCall
   onReadable()

@@ -27,12 +27,14 @@ export function createBatchedDialer(libc: Libc, epollSet: EpollSet): UdpBackend[
     sockaddrByUpstream.set(upstream, remoteSockaddr)
     const fd = connectDescriptor(upstream, remoteSockaddr, sourceAddress, () => {
       const length = libc.read(fd, readBuffer, readBuffer.length)
-      if (length >= 0) events.onMessage(copyOf(readBuffer.subarray(0, length)))
-      else if (libc.errno() !== linux.EAGAIN) events.onError(systemError(libc, 'read', upstream))
+      if (length >= 0) return events.onMessage(copyOf(readBuffer.subarray(0, length)))
+      // `errno` may be wrong, so it only names the error. The socket's error queue says whether there is one.
+      const errno = libc.errno()
+      if (libc.takeQueuedError(fd) >= 0) events.onError(systemError(errno, 'read', upstream))
     })
     return {
       send(message) {
-        if (libc.write(fd, message, message.length) < 0) throw systemError(libc, 'write', upstream)
+        if (libc.write(fd, message, message.length) < 0) throw systemError(libc.errno(), 'write', upstream)
       },
       localAddress() {
         sockaddrLength[0] = sockaddr.length
@@ -52,7 +54,7 @@ export function createBatchedDialer(libc: Libc, epollSet: EpollSet): UdpBackend[
       sourceAddress === undefined ? undefined : encodeSocketAddress({ address: sourceAddress, port: 0 })
     const family = upstream.address.includes(':') ? 6 : 4
     const fd = openSocket(libc, family, linux.SOCK_DGRAM)
-    if (fd < 0) throw systemError(libc, 'socket', upstream)
+    if (fd < 0) throw systemError(libc.errno(), 'socket', upstream)
     // Without RECVERR, Linux does not report "host unreachable" or "network unreachable" to a UDP socket.
     if (family === 6) libc.setsockopt(fd, linux.IPPROTO_IPV6, linux.IPV6_RECVERR, socketOptionOn, 4)
     else libc.setsockopt(fd, linux.IPPROTO_IP, linux.IP_RECVERR, socketOptionOn, 4)
@@ -60,7 +62,7 @@ export function createBatchedDialer(libc: Libc, epollSet: EpollSet): UdpBackend[
     const isConnected = isBound && libc.connect(fd, remoteSockaddr, remoteSockaddr.length) === 0
     if (isConnected && epollSet.watch(fd, linux.EPOLLIN, onReadable)) return fd
     // Read `errno` before closing can overwrite it. A failed `bind` or `epoll_ctl` is also reported as `connect`.
-    const error = systemError(libc, 'connect', upstream)
+    const error = systemError(libc.errno(), 'connect', upstream)
     epollSet.closeDescriptor(fd)
     throw error
   }

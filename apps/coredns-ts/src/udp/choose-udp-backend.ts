@@ -1,6 +1,7 @@
 // Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. `dgram` uses Node's
 // sockets, and `batched` calls libc to transfer many datagrams per system call.
 
+import { messageOf } from '@kubewire/kube-model/internal'
 import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'
 import { dgramBackend } from './dgram-backend.ts'
@@ -22,8 +23,9 @@ export function chooseUdpBackend(name: string): UdpBackend {
     batchedBackend ??= createBatchedBackend(loadLibc())
     return batchedBackend
   } catch (cause) {
-    if (name === 'auto') return dgramBackend
-    const reason = cause instanceof Error ? cause.message : String(cause)
-    throw new Error(`-udp-backend batched is not available: ${reason}`, { cause })
+    const [reason] = messageOf(cause).split('\n')
+    const problem = `batched is not available: ${reason}`
+    if (name === 'auto') return { ...dgramBackend, description: `${dgramBackend.description}, because ${problem}` }
+    throw new Error(`-udp-backend ${problem}`, { cause })
   }
 }

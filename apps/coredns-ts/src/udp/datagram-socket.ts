@@ -29,7 +29,7 @@ export async function bindDatagramSocket(
   const socket = createSocket({
     type: family === 6 ? 'udp6' : 'udp4',
     ipv6Only: family === 6,
-    // SO_REUSEPORT, or SO_REUSEADDR where Node lacks it, lets sockets on specific addresses share the port with the
+    // SO_REUSEPORT, or SO_REUSEADDR outside Linux, lets sockets on specific addresses share the port with the
     // wildcard socket.
     ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcardListener }),
     recvBufferSize: socketBufferBytes,

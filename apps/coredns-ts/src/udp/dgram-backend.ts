@@ -8,9 +8,9 @@ import { bindDatagramSocket } from './datagram-socket.ts'
 import { reportIcmpErrors } from './report-icmp-errors.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
-/** The backend that needs no native module. */
+/** The backend that does not need `node:ffi`. */
 export const dgramBackend: UdpBackend = {
-  name: 'dgram',
+  description: 'dgram (Node.js sockets)',
   dial,
   // `node:dgram` does not report which local address a datagram was sent to.
   knowsLocalAddress: false,

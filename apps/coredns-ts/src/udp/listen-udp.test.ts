@@ -51,7 +51,7 @@ it('leaves no socket open if a bind address is in use', async () => {
 })
 
 it('selects a backend by name, and throws for an unknown name', () => {
-  expect(chooseUdpBackend('dgram').name).toBe('dgram')
+  expect(chooseUdpBackend('dgram').description).toMatch(/^dgram/)
   expect(() => chooseUdpBackend('fast')).toThrow('expected auto, dgram or batched')
 })
 

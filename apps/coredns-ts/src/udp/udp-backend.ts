@@ -7,7 +7,8 @@ import type { ListenTcp } from '../sockets/stream-socket.ts'
 
 /** Reads and writes datagrams: one at a time (`dgram`) or many at once (`batched`). */
 export interface UdpBackend {
-  readonly name: 'dgram' | 'batched'
+  /** Names the backend in the log. */
+  readonly description: string
   /** Whether a wildcard socket knows the address that each datagram was sent to, and replies from it. */
   readonly knowsLocalAddress: boolean
   open(options: DatagramOptions, receiver: DatagramReceiver): Promise<DatagramSocket>

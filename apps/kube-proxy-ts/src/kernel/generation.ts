@@ -12,7 +12,7 @@ const headerBytes = 20
 /** NFTA_GEN_ID is the reply's first attribute. Its value follows its length and type. */
 const generationOffset = headerBytes + 4
 
-/** Returns a function that reads the generation, or gives `undefined` if it cannot, such as without koffi. */
+/** Returns a function that reads the generation, or gives `undefined` if it cannot, such as without `node:ffi`. */
 export function createGenerationReader(): () => number | undefined {
   const request = Buffer.alloc(headerBytes)
   request.writeUInt32LE(headerBytes, 0)

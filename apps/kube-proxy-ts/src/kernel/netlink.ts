@@ -1,11 +1,13 @@
 // Opens NETLINK_NETFILTER sockets, for conntrack entries and nftables. Node.js has no netlink
-// API, so this file calls libc through koffi, an optional npm package for calling C functions.
+// API, so this file calls libc's `socket` through `node:ffi`. `node:fs` does the rest, because its errors are reliable.
 //
 // The kernel handles a request during `send`, and produces the next part of a table dump during `recv`. A non-blocking
 // socket therefore never has to wait for a reply.
 
-import { createRequire } from 'node:module'
-import { getSystemErrorName } from 'node:util'
+import { closeSync, readSync, write, writeSync } from 'node:fs'
+import type { Log } from '@kubewire/daemon-kit'
+import { errnoName, loadFfi } from '@kubewire/daemon-kit/internal'
+import { messageOf } from '@kubewire/kube-model/internal'
 
 /** An open, non-blocking netlink socket. */
 export interface NetlinkSocket {
@@ -23,56 +25,60 @@ const SOCK_RAW = 3
 const SOCK_NONBLOCK = 0x800
 const SOCK_CLOEXEC = 0x80000
 const NETLINK_NETFILTER = 12
-const EAGAIN = 11
 // The receive buffer size. The kernel returns at most 32 KiB of a dump per datagram.
 const datagramBytes = 64 * 1024
 
-interface KoffiFunction {
-  (...args: readonly unknown[]): number
-  /** Calls the function on another thread. The last argument is a callback. */
-  async(...args: readonly unknown[]): void
-}
-
-interface Koffi {
-  load(path: null): { func(definition: string): KoffiFunction }
-  errno(): number
-}
-
-/** Returns a function that opens sockets. Throws if the platform is unsupported or koffi cannot be loaded. */
+/** Returns a function that opens sockets. Throws with the reason if `node:ffi` cannot call `socket`. */
 export function loadNetlink(): () => NetlinkSocket {
-  const { platform, arch } = process
-  if (platform !== 'linux' || !['x64', 'arm64'].includes(arch))
-    throw new Error(`it needs Linux on x64 or arm64, this is ${platform} on ${arch}`)
-  const koffi = createRequire(import.meta.url)('koffi') as Koffi
-  // `null` selects the symbols that are already loaded in this process, which include libc.
-  const libc = koffi.load(null)
-  const socket = libc.func('int socket(int, int, int)')
-  const send = libc.func('long send(int, void *, size_t, int)')
-  const recv = libc.func('long recv(int, void *, size_t, int)')
-  const close = libc.func('int close(int)')
-  // `getSystemErrorName` expects a negative error number.
-  const errnoError = (call: string): Error => new Error(`netlink ${call} failed: ${getSystemErrorName(-koffi.errno())}`)
-  const throwOnErrno = (call: string, result: number): number => {
-    if (result < 0) throw errnoError(call)
-    return result
-  }
+  const { library, errno } = loadFfi()
+  const socket = library.getFunction('socket', { arguments: ['i32', 'i32', 'i32'], return: 'i32' })
+  // This call has no effect. It finds a change in `node:ffi` while the caller can still choose a fallback.
+  if (socket(-1, 0, 0) !== -1) throw new Error('node:ffi does not return -1 for a failed call')
   return () => {
-    const fd = throwOnErrno('socket', socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER))
+    const fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER)
+    if (fd < 0) throw netlinkError('socket', errnoName(errno()))
     const buffer = Buffer.allocUnsafeSlow(datagramBytes)
     return {
-      send: (messages) => void throwOnErrno('send', send(fd, messages, messages.length, 0)),
+      send(messages) {
+        try {
+          writeSync(fd, messages)
+        } catch (error) {
+          throw netlinkError('send', codeOf(error))
+        }
+      },
       sendInBackground: (messages) =>
         new Promise((resolve, reject) => {
-          send.async(fd, messages, messages.length, 0, (error: unknown, result: number) => {
-            if (error || result < 0) reject(error || errnoError('send'))
-            else resolve()
-          })
+          write(fd, messages, (error) => (error ? reject(netlinkError('send', codeOf(error))) : resolve()))
         }),
       receive() {
-        const length = recv(fd, buffer, buffer.length, 0)
-        return length < 0 && koffi.errno() === EAGAIN ? undefined : buffer.subarray(0, throwOnErrno('recv', length))
+        try {
+          return buffer.subarray(0, readSync(fd, buffer))
+        } catch (error) {
+          if (codeOf(error) === 'EAGAIN') return undefined
+          throw netlinkError('recv', codeOf(error))
+        }
       },
-      close: () => void close(fd),
+      close: () => closeSync(fd),
     }
   }
+}
+
+/** Logs whether netlink is in use, or why not. */
+export function logNetlinkUse(log: Log): void {
+  try {
+    loadNetlink()
+    log.info('Using netlink through node:ffi')
+  } catch (error) {
+    log.info('Netlink is not available; using only programs for rules and conntrack entries', {
+      reason: messageOf(error),
+    })
+  }
+}
+
+function netlinkError(call: string, code: string): Error {
+  return new Error(`netlink ${call} failed: ${code}`)
+}
+
+function codeOf(error: unknown): string {
+  return String(error instanceof Error && 'code' in error ? error.code : error)
 }

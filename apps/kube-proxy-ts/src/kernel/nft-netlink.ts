@@ -50,7 +50,7 @@ const NFTNL_UDATA_TABLE_COMMENT = 0
 const subsystemOffset = 18
 const { EBUSY, EEXIST, ENOENT } = constants.errno
 
-/** Returns `undefined` without koffi, and if the kernel has no nftables or denies access to it. */
+/** Returns `undefined` without `node:ffi`, and if the kernel has no nftables or denies access to it. */
 export function openNftNetlink(monitor: CommitMonitor): NftNetlink | undefined {
   // The monitor reads the generation in the same way.
   if (monitor.epoch() === undefined) return undefined

@@ -10,7 +10,7 @@ import { createUdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { deepEqual, type IpFamily, objectKey } from '@kubewire/kube-model'
 import type { WatchedObjects } from '../cluster/watch-objects.ts'
 import { withSyncQueued, withSyncSucceeded } from '../health/proxy-health.ts'
-import { createLazyConntrack } from '../kernel/choose-conntrack.ts'
+import { chooseConntrack } from '../kernel/choose-conntrack.ts'
 import { createCommandQueue } from '../kernel/command-queue.ts'
 import { readInterfaceAddresses } from '../kernel/interface-addresses.ts'
 import { lacksNfacctMatch } from '../kernel/nfacct.ts'
@@ -97,7 +97,7 @@ export function startFamily(context: ProxyContext, usableFamily: UsableFamily, i
     family,
     backend,
     isNftables: usableFamily.kind === 'nftables',
-    conntrack: createLazyConntrack(log),
+    conntrack: chooseConntrack(),
     flowTracker,
     healthPorts,
     metrics,
