@@ -20,6 +20,7 @@ describe.skipIf(whyNoProxy() !== undefined)('stale UDP conntrack entries', () =>
     ['IPv4', 'netlink', 'working', {}],
     ['IPv6', 'netlink', 'working', {}],
     ['IPv4', 'netlink', 'giving a wrong errno', wrongErrno(constants.errno.ENOMEM)],
+    ['IPv4', 'netlink', 'permitted', { NODE_OPTIONS: `${brokenFfi.forbidden.NODE_OPTIONS} --allow-ffi` }],
     ...Object.entries(brokenFfi).map(([fault, env]) => ['IPv4', 'program', fault, env]),
   ])('are deleted in %s by %s with node:ffi %s, and no others', async (family, way, _fault, env) => {
     const { client, vip, pod } = families[family]

@@ -17,6 +17,9 @@ export type OnReadable = (
 const UV_POLL = 8
 const UV_READABLE = 1
 
+/** Before 26.14, Node runs the promises and ticks of a callback only after some other event, such as an immediate. */
+const needsImmediate = /^26\.(?:9|1[0-3])\./.test(process.versions.node)
+
 /** Declares libuv's functions. Throws if `node:ffi` rejects one of them. */
 export function createOnReadable({ api, library }: Ffi): OnReadable {
   const { malloc, free, uv_handle_size, uv_poll_init, uv_poll_start, uv_unref, uv_close } = library.getFunctions({
@@ -29,10 +32,18 @@ export function createOnReadable({ api, library }: Ffi): OnReadable {
     uv_close: { arguments: ['pointer', 'pointer'], return: 'void' },
   })
   const freeAddress = library.getSymbol('free')
+  let hasImmediate = false
+  const forgetImmediate = (): void => {
+    hasImmediate = false
+  }
   return (fd, callback, { keepsProcessAlive } = { keepsProcessAlive: true }) => {
     // Node does not own the handle, so the process would crash when the thread ends, for example by `terminate()`.
     if (!isMainThread) throw new Error('it needs the main thread')
     const callbackAddress = library.registerCallback(() => {
+      if (needsImmediate && !hasImmediate) {
+        hasImmediate = true
+        setImmediate(forgetImmediate)
+      }
       try {
         callback()
       } catch (error) {
