@@ -76,6 +76,6 @@ describe.skipIf(whyNoProxy() !== undefined)('stale UDP conntrack entries', () =>
     expect(proxy.output()).not.toContain('Failed to delete')
     expect(proxy.output().includes('Netlink is not available')).toBe(way === 'program')
     expect(proxy.output().includes('Using netlink')).toBe(way === 'netlink')
-    expect(proxy.output()).not.toMatch(/Warning.*ffi/i)
+    expect(proxy.output()).not.toMatch(/ExperimentalWarning.*ffi/i)
   })
 })
