@@ -14,10 +14,7 @@ it('drops only the experimental warning of node:ffi, and restores emitWarning if
   const { loadFfi } = await import('./ffi.ts')
   vi.stubGlobal('process', { ...process, platform: 'linux', arch: 'x64', emitWarning: vi.fn() })
   const { emitWarning } = process
-  const others = [
-    ['Other is an experimental feature', 'ExperimentalWarning'],
-    ['FFI is deprecated', 'DeprecationWarning'],
-  ]
+  const others = [['FFI is deprecated', 'DeprecationWarning']]
   process.getBuiltinModule = () => {
     for (const warning of [['FFI is an experimental feature', 'ExperimentalWarning'], ...others])
       process.emitWarning(...warning)

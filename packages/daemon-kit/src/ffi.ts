@@ -3,6 +3,7 @@
 
 import type * as NodeFfi from 'node:ffi'
 import { getSystemErrorName } from 'node:util'
+import { withoutExperimentalWarning } from './experimental.ts'
 
 /** The C functions of this process. */
 export interface Ffi {
@@ -25,7 +26,7 @@ export function loadFfi(): Ffi {
   // The callers' constants and struct layouts are those of these platforms.
   if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64'))
     throw new Error(`it needs Linux on x64 or arm64, this is ${platform} on ${arch}`)
-  const api = loadWithoutWarning()
+  const api = withoutExperimentalWarning(() => process.getBuiltinModule('node:ffi'))
   if (api === undefined) throw new Error('node:ffi is turned off, or missing from this build of Node.js')
   const library = new api.DynamicLibrary(null)
   const errnoAddress = library.getFunction('__errno_location', { arguments: [], return: 'pointer' })()
@@ -38,18 +39,4 @@ export function loadFfi(): Ffi {
 /** Returns a name such as `EAGAIN`. Unlike Node's function, it accepts whatever an overwritten `errno` may hold. */
 export function errnoName(errno: number): string {
   return errno > 0 ? getSystemErrorName(-errno) : 'UNKNOWN'
-}
-
-/** Drops only the warning that the module is experimental, which an operator cannot act on. */
-function loadWithoutWarning(): typeof NodeFfi | undefined {
-  const { emitWarning } = process
-  process.emitWarning = (warning: string | Error, ...details: unknown[]) => {
-    const isDropped = details[0] === 'ExperimentalWarning' && /\bffi\b/i.test(String(warning))
-    if (!isDropped) Reflect.apply(emitWarning, process, [warning, ...details])
-  }
-  try {
-    return process.getBuiltinModule('node:ffi')
-  } finally {
-    process.emitWarning = emitWarning
-  }
 }
