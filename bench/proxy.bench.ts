@@ -16,8 +16,8 @@ import { compareLargeServices } from './proxy/large-service.ts'
 import type { LibraryCosts } from './proxy/library.ts'
 import { measureRepairs } from './proxy/repair.ts'
 
-// Those of the daemon: of the image, and what it sets itself.
-const flags = ['--max-semi-space-size=4', '--interrupt-budget=1000000']
+// Those of the daemon's image.
+const flags = ['--max-semi-space-size=4']
 const rounds = 15
 
 const words = process.argv.slice(2).filter((word) => word !== '--')

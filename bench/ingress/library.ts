@@ -6,7 +6,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { setFlagsFromString } from 'node:v8'
 import { snapshotOf } from '@kubewire/kube-model'
 import { createRenderer, createTranslator, dynamicData, printConfig } from '@kubewire/nginx-gen'
 import { median } from '../median.ts'
@@ -32,9 +31,8 @@ interface RoundCosts {
 
 const modules = '/usr/lib/nginx/modules'
 
-/** Measures `rounds` rounds in alternation, after a first one that counts apart; V8 is set as the daemon sets it. */
+/** Measures `rounds` rounds in alternation, after a first one that counts apart. */
 export function measureLibrary(count: number, rounds: number): LibraryCosts {
-  setFlagsFromString('--interrupt-budget=400000')
   const dir = mkdtempSync(join(tmpdir(), 'kw-bench-'))
   try {
     const pair = makePair()
