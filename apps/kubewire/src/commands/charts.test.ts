@@ -318,9 +318,9 @@ describe.runIf(hasRenderers)('with a chart repository', () => {
       expect(requests()).toBe('')
     })
 
-    it('is fetched with --allow-downloads', async () => {
-      expect(await lint(web({}), 'web', '--allow-downloads')).toMatch(/^0/)
-      expect(requests()).toContain('/schema.json')
+    it('is left to Helm with --allow-downloads, which fetches it or, as 3.22.2 does, rejects it', async () => {
+      const result = await lint(web({}), 'web', '--allow-downloads')
+      expect(result).toMatch(requests().includes('/schema.json') ? /^0/ : /^3.*external schema \$ref/s)
     })
   })
 
