@@ -50,7 +50,7 @@ export async function startWatching(
     log,
   })
   shutdown.defer('informers', () => clusterState.close())
-  const resolver = createNameResolver(createHostLookup(), (key) =>
+  const resolver = createNameResolver(createHostLookup(log), (key) =>
     syncEvents.dnsAndPortChanges$.next({ kind: 'names', key }),
   )
   shutdown.defer('name resolver', () => resolver.close())
