@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { diff } from '@kubewire/analysis'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { parse } from 'yaml'
 import { declaredValues } from '../../tools/reference/helm-values.ts'
@@ -213,6 +214,29 @@ describe.runIf(hasHelm)('values copied from the ingress-nginx chart', () => {
   it("cert-manager's self-signed certificate is not renewed every two months", () => {
     const objects = render('ingress-ts', { controller: { admissionWebhooks: { certManager: { enabled: true } } } })
     expect(at(one(objects, 'Certificate'), 'spec.duration')).toBe('87600h')
+  })
+
+  it.each([
+    [{}, true],
+    [{ configMapNamespace: 'edge', extraArgs: { 'tcp-services-configmap': 'a/b' } }, true],
+    [{ configMapNamespace: 'other' }, false],
+    [{ extraArgs: { configmap: 'edge/own' } }, false],
+    [{ extraArgs: { 'configmap=edge/own': '' } }, false],
+  ])("with %j, a Pod mounts the controller's ConfigMap: %s", (controller, isMounted) => {
+    const objects = render('ingress-ts', { namespaceOverride: 'edge', controller })
+    const { volumes, containers } = podOf(one(objects, 'Deployment'))
+    const mounted = volumes.filter(({ name }) => containers[0].volumeMounts.some((mount) => mount.name === name))
+    expect(mounted).toEqual(volumes)
+    expect(mounted.flatMap(({ configMap }) => configMap ?? [])).toEqual(
+      isMounted ? [{ name: one(objects, 'ConfigMap').metadata.name }] : [],
+    )
+  })
+
+  it("diff passes a harmless key of the controller's ConfigMap, although the Pod mounts it", () => {
+    const [before, after] = ['1m', '8m'].map((size) =>
+      render('ingress-ts', { controller: { config: { 'proxy-body-size': size } } }),
+    )
+    expect(diff(before, after).hasUncomparedChanges).toBe(false)
   })
 
   it("/tmp is on disk, or is the user's own volume", () => {

@@ -48,6 +48,9 @@ spec:
 
 {{- define "ingress.pod" }}
 {{- $controller := .Values.controller }}
+{{- /* The controller reads its ConfigMap from the API server. The volume only makes a new Pod wait until it exists. */}}
+{{- $waitsForConfigMap := eq (default (include "ingress.namespace" .) $controller.configMapNamespace) (include "ingress.namespace" .) }}
+{{- range $flag, $_ := $controller.extraArgs }}{{ if regexMatch "^configmap(=|$)" $flag }}{{ $waitsForConfigMap = false }}{{ end }}{{ end }}
 {{- $needsTmp := true }}
 {{- range $controller.extraVolumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $needsTmp = false }}{{ end }}{{ end -}}
 serviceAccountName: {{ include "ingress.serviceAccountName" . }}
@@ -139,6 +142,10 @@ containers:
       {{- end }}
     volumeMounts:
       - { name: run, mountPath: /run/ingress-ts }
+      {{- if $waitsForConfigMap }}
+      {{- /* The kubelet ignores a volume that no container mounts. */}}
+      - { name: ingress-ts-config-map, mountPath: /etc/ingress-ts-config-map, readOnly: true }
+      {{- end }}
       {{- if $needsTmp }}
       - { name: tmp, mountPath: /tmp }
       {{- end }}
@@ -160,6 +167,9 @@ containers:
 volumes:
   - name: run
     emptyDir: { medium: Memory }
+  {{- if $waitsForConfigMap }}
+  - { name: ingress-ts-config-map, configMap: { name: {{ include "ingress.controller" . | quote }} } }
+  {{- end }}
   {{- if $needsTmp }}
   {{- /* On disk: nginx buffers request bodies here. */}}
   - name: tmp

@@ -51,7 +51,8 @@ function proxyContainersOf(workload: KubeObject): Containers {
 /** Returns the ConfigMaps that the proxies of a workload mount or take variables from. */
 function proxyConfigMapsOf(workload: KubeObject): readonly string[] {
   const containers = proxyContainersOf(workload)
-  const mounted = valuesAt(containers, 'volumeMounts.name')
+  // The chart of ingress-ts mounts the controller's ConfigMap only to wait for it. The simulation compares its keys.
+  const mounted = valuesAt(containers, 'volumeMounts.name').filter((name) => name !== 'ingress-ts-config-map')
   const volumes = valuesAt(podTemplateOf(workload), 'spec.volumes').filter((volume) =>
     mounted.includes(valuesAt(volume, 'name')[0]),
   )
