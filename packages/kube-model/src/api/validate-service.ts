@@ -35,7 +35,11 @@ export function validateService(service: ApiObject, _context: unknown, old?: Api
   if (!serviceTypes.includes(type)) errors.push(unsupportedValue('spec.type', type, serviceTypes))
   if (type !== 'ExternalName') errors.push(...ipFamilyErrors(spec), ...clusterIpErrors(spec))
   errors.push(...loadBalancerErrors(spec, type), ...trafficPolicyErrors(spec, type))
-  if (old) errors.push(...changedClusterIpErrors(spec, objectAt(old, 'spec')))
+  if (old)
+    errors.push(
+      ...changedClusterIpErrors(spec, objectAt(old, 'spec')),
+      ...changedClassErrors(spec, objectAt(old, 'spec')),
+    )
   return errors
 }
 
@@ -244,6 +248,14 @@ function changedClusterIpErrors(spec: JsonObject, old: JsonObject): FieldError[]
       ? [invalidValue(`spec.clusterIPs[${i}]`, after, 'may not change once set')]
       : [],
   )
+}
+
+/** Forbids adding, changing or removing `loadBalancerClass` while the type stays LoadBalancer. */
+function changedClassErrors(spec: JsonObject, old: JsonObject): FieldError[] {
+  const className = spec['loadBalancerClass'] ?? null
+  const staysLoadBalancer = [spec, old].every((one) => textAt(one, 'type') === 'LoadBalancer')
+  if (!staysLoadBalancer || className === (old['loadBalancerClass'] ?? null)) return []
+  return [invalidValue('spec.loadBalancerClass', className, 'may not change once set')]
 }
 
 /** Validates a Service's `status.loadBalancer`. */
