@@ -163,6 +163,33 @@ describe.skipIf(missing !== undefined)('with kube-apiserver', () => {
     },
   )
 
+  it('a changed load balancer class is reported, and applies only when the Service is deleted', async () => {
+    const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'default', name: 'eks' }
+    const classOf = async () => (await serviceOf('nlb'))?.spec.loadBalancerClass
+    await configure('eks', { 'load-balancer-class': 'a.test/nlb' })
+    await apply(gatewayObject('GatewayClass', 'eks', { controllerName: 'kubewire/ingress-ts', parametersRef }))
+    await create('nlb', {}, { gatewayClassName: 'eks' })
+    await provision('nlb')
+    const { name, uid } = (await serviceOf('nlb')).metadata
+    for (const data of [{}, { 'load-balancer-class': 'b.test/nlb' }]) {
+      await configure('eks', { 'load-balancer-class': 'a.test/nlb' })
+      await stateOf('nlb').toEqual(['Programmed', undefined])
+      await configure('eks', data)
+      await eventually(() => programmed('nlb')).toMatchObject({
+        reason: 'ServiceRejected',
+        message: expect.stringContaining(`restore load-balancer-class, or delete Service default/${name}`),
+      })
+      expect([(await serviceOf('nlb')).metadata.uid, await classOf(), await answerOf('nlb')]).toEqual([
+        uid,
+        'a.test/nlb',
+        200,
+      ])
+    }
+    await kubectl(`delete service ${name}`)
+    await eventually(classOf).toBe('b.test/nlb')
+    await provision('nlb')
+  })
+
   it('a new Service that a quota rejects is reported, and created when the quota goes', async () => {
     const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'none' } }
     const hard = { 'services.loadbalancers': '0' }

@@ -125,6 +125,36 @@ describe("a controller's Service", () => {
   })
 })
 
+describe.each([
+  [
+    'with',
+    controller('ingress-ts', { args: ['--enable-gateway-api', '--gateway-service-type=LoadBalancer'], settings: {} }),
+  ],
+  ['without', []],
+])("a Gateway with a cloud's internal annotation, %s its controller", (_, installed) => {
+  const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'shop', name: 'class' }
+  const [one, route] = routeWith('web', {})
+  const withParameters = (data) => [
+    ...installed,
+    configMap('shop', 'class', data),
+    object('gateway.networking.k8s.io/v1 GatewayClass', undefined, 'kubewire', {
+      spec: { controllerName: 'kubewire/ingress-ts', parametersRef },
+    }),
+    { ...one, spec: { ...one.spec, infrastructure: { annotations: azure } } },
+    route,
+  ]
+  const [plain, classed] = [withParameters({}), withParameters({ 'load-balancer-class': 'a.test/lb' })]
+
+  it('is private, unless load-balancer-class names another implementation', async () => {
+    expect(await isolation(plain)).toMatch(holds)
+    expect(await isolation(classed)).toMatch(/^undecided.*private/s)
+  })
+
+  it('needs a review in diff when it gains that key', () => {
+    expect(diff(plain, classed).hasUncomparedChanges).toBe(true)
+  })
+})
+
 describe('an Ingress or Gateway without a controller', () => {
   const parameters = (spec) => [
     object('networking.k8s.io/v1 IngressClass', undefined, 'alb', {

@@ -61,10 +61,7 @@ export function createGatewayServiceWriter(
           () => log.info('applied only the source ranges of a rejected update', { object }),
           (cause: unknown) => log.debug('failed to apply only the source ranges', { object, error: String(cause) }),
         )
-      setRejection(
-        gateway,
-        `the API server rejects ${object}: ${error.status?.message ?? error.message}`.slice(0, 2048),
-      )
+      setRejection(gateway, describeRejection(object, error))
       throw error
     }
     setRejection(gateway, undefined)
@@ -112,6 +109,14 @@ export function createGatewayServiceWriter(
 function gatewayOfApply({ verb, object: { kind, metadata } }: InfrastructureWrite): string | undefined {
   if (verb !== 'apply' || kind !== 'Service') return undefined
   return objectKey(metadata?.namespace, metadata?.ownerReferences?.[0]?.name ?? '')
+}
+
+function describeRejection(object: string, { status, message }: WatchError): string {
+  // A new class needs a new load balancer. Only the Gateway's owner can decide to give up the address.
+  const advice = status?.causes?.some(({ field }) => field === 'spec.loadBalancerClass')
+    ? `restore load-balancer-class, or delete ${object} to get a new load balancer, usually with a new address; `
+    : ''
+  return `${advice}the API server rejects ${object}: ${status?.message ?? message}`.slice(0, 2048)
 }
 
 /** Reports whether the API server objects to the write itself, as opposed to a conflict or an outage. */

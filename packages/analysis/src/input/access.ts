@@ -75,6 +75,7 @@ interface GatewayAccess extends LoadBalancerScope {
   readonly loadBalancerRanges: readonly string[]
   /** The same ranges by their key. */
   readonly rangesByKey: readonly (readonly [key: string, ranges: readonly string[]])[]
+  readonly loadBalancerClass: string | undefined
   /** The allowlist in the Gateway's own parameters, which nginx applies. `nginxDenylist` is the denylist there. */
   readonly nginxAllowlist: readonly string[]
   readonly nginxDenylist: readonly string[]
@@ -127,6 +128,7 @@ export function inferGatewayAccess(
     isInternalByAnnotation,
     loadBalancerRanges: rangesByKey.flatMap(([, ranges]) => ranges),
     rangesByKey,
+    loadBalancerClass: splitList(parameters['load-balancer-class'])[0],
     nginxAllowlist: splitList(allowed),
     nginxDenylist: splitList(gatewayParameters['denylist-source-range']),
     authParameterKeys: ['auth-url', 'auth-type'].filter((key) => key in gatewayParameters),

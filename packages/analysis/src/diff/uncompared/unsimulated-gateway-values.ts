@@ -7,7 +7,7 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import type { BackendTlsPolicy, Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { findCaBundle } from '@kubewire/kube-model/internal/gateway'
-import { isAllowlistKey } from '../../input/access.ts'
+import { inferGatewayAccess, isAllowlistKey } from '../../input/access.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import { caReferencesOf } from '../../input/referenced-secrets.ts'
@@ -65,6 +65,8 @@ function gatewayValues(input: Input, object: Gateway, coverage: RequestCoverage)
     ...referencedConfigMapValues(input, object, infrastructure?.parametersRef, coverage),
     'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
     'spec.listeners': coverage.hasRoutesElsewhere(object) ? listeners : undefined,
+    // From its own parameters or those of its class. It decides, like the annotations, which load balancer it gets.
+    'load-balancer-class': inferGatewayAccess(input.snapshot, object).loadBalancerClass,
     'spec.addresses': addresses,
     'spec.tls': tls && [tls, caBundles],
     'spec.infrastructure.annotations': infrastructure?.annotations,

@@ -238,10 +238,11 @@ export function gatewayScope(
   const annotations = serviceAnnotationsOf(snapshot, gateway)
   const isRead = hasOwnService && findUnappliedServiceCondition(gateway) === undefined
   const ofClass = classSettings(className, 'spec.gatewayClassName')
-  const ofService = isRead ? serviceSettings(input, { metadata: { annotations } }) : []
+  const { isInternal, isInternalByAnnotation, loadBalancerClass } = inferGatewayAccess(snapshot, gateway)
+  const service = { metadata: { annotations }, spec: loadBalancerClass ? { loadBalancerClass } : {} }
+  const ofService = isRead ? serviceSettings(input, service) : []
   const field = infrastructure?.annotations ? 'spec.infrastructure.annotations' : 'metadata.annotations'
   const requested = isRead ? [...addresses.flatMap(({ value }) => value ?? []), ...requestedAddresses(annotations)] : []
-  const { isInternal, isInternalByAnnotation } = inferGatewayAccess(snapshot, gateway)
   const isOnlyName =
     isInternalName(className) &&
     !(gatewayClass || hasController || hasReleaseFor(input, className) || isChosenElsewhere(annotations, requested))

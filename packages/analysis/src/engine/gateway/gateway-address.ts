@@ -27,9 +27,15 @@ export function inferGatewayAddress(
   const { externalTrafficPolicy = type === 'NodePort' ? 'Cluster' : 'Local' } = parameters
   const { addresses = [], infrastructure } = object.spec ?? {}
   const loadBalancerIP = addresses[0]?.value
+  const loadBalancerClass = type === 'LoadBalancer' ? parameters.loadBalancerClass : undefined
   const service = {
     metadata: { annotations: infrastructure?.annotations ?? {} },
-    spec: { type, externalTrafficPolicy, ...(loadBalancerIP && { loadBalancerIP }) },
+    spec: {
+      type,
+      externalTrafficPolicy,
+      ...(loadBalancerIP && { loadBalancerIP }),
+      ...(loadBalancerClass && { loadBalancerClass }),
+    },
   }
   return { kind: 'own', service, isCertain: serviceType !== undefined }
 }

@@ -126,6 +126,32 @@ describe('the source ranges of a Gateway', () => {
   })
 })
 
+describe('load-balancer-class', () => {
+  const key = 'load-balancer-class'
+  const parametersOf = (namespace, data) => {
+    const parametersRef = { group: '', kind: 'ConfigMap', namespace, name: 'parameters' }
+    return [parametersRef, { apiVersion: 'v1', kind: 'ConfigMap', metadata: parametersRef, data }]
+  }
+
+  it.each([
+    [{ [key]: 'service.k8s.aws/nlb' }, {}, ['service.k8s.aws/nlb']],
+    [{ [key]: 'service.k8s.aws/nlb' }, { 'service-type': 'ClusterIP' }, [undefined]],
+    [{ 'gateway-keys': key }, { [key]: 'tailscale' }, ['tailscale']],
+    [{}, { [key]: 'tailscale' }, []],
+    [{ [key]: 'a/b/c' }, {}, []],
+    [{ [key]: 'a, b' }, {}, []],
+  ])('with %j in the class and %j in the Gateway, gives Services of the classes %j', (ofClass, ofGateway, classes) => {
+    const [[classRef, classMap], [ownRef, ownMap]] = [parametersOf('system', ofClass), parametersOf('shop', ofGateway)]
+    const objects = settle(
+      gatewayObject('GatewayClass', 'kubewire', { controllerName: 'a/b', parametersRef: classRef }),
+      gateway('shop/edge', [{}], { infrastructure: { parametersRef: ownRef } }),
+      classMap,
+      ownMap,
+    )
+    expect(objects.filter(({ kind }) => kind === 'Service').map(({ spec }) => spec.loadBalancerClass)).toEqual(classes)
+  })
+})
+
 describe('invalid parameters of a GatewayClass', () => {
   const ranges = 'load-balancer-source-ranges'
   const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'system', name: 'class' }

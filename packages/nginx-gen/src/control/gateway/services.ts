@@ -126,6 +126,7 @@ function buildGatewayService(
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
   // Never set `externalIPs`: a Gateway's owner could use them to capture traffic to any address (CVE-2020-8554).
   const loadBalancerIP = serviceType === 'LoadBalancer' ? requestedAddresses[0] : undefined
+  const loadBalancerClass = serviceType === 'LoadBalancer' ? parameters.loadBalancerClass : undefined
   const gatewayLabels = {
     [`${gatewayGroup}/gateway-name`]: name,
     [`${gatewayGroup}/gateway-class-name`]: spec?.gatewayClassName ?? '',
@@ -135,6 +136,7 @@ function buildGatewayService(
   const optionalInputs = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
   const hashedInputs: unknown[] = [uid, gatewayLabels, spec?.infrastructure, loadBalancerIP]
   if (optionalInputs.some(Boolean)) hashedInputs.push(...optionalInputs)
+  if (loadBalancerClass) hashedInputs.push(loadBalancerClass)
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -156,6 +158,7 @@ function buildGatewayService(
       type: serviceType,
       ...(serviceType !== 'ClusterIP' && externalTrafficPolicy && { externalTrafficPolicy }),
       ...(serviceType === 'LoadBalancer' && sourceRanges && { loadBalancerSourceRanges: sourceRanges }),
+      ...(loadBalancerClass && { loadBalancerClass }),
       ...(ipFamilyPolicy && { ipFamilyPolicy }),
       ...(ipFamilies && { ipFamilies }),
       ...(loadBalancerIP === undefined ? {} : { loadBalancerIP }),

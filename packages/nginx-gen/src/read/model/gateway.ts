@@ -105,6 +105,7 @@ export interface GatewayParameters {
   readonly externalTrafficPolicy?: string | undefined
   readonly ipFamilyPolicy?: string | undefined
   readonly ipFamilies?: readonly string[] | undefined
+  readonly loadBalancerClass?: string | undefined
   readonly sourceRanges?: readonly string[] | undefined
   readonly trustedProxies?: readonly string[] | undefined
   readonly usesProxyProtocol?: boolean | undefined

@@ -4,7 +4,7 @@
 //
 // A `Fault` is an error, with the reason and message for a status condition.
 
-import { parseCidr, quoteFound } from '@kubewire/kube-model'
+import { isLabelKey, parseCidr, quoteFound } from '@kubewire/kube-model'
 import type { Fault, GatewayReference, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { isGatewayPolicyKey } from './gateway-policy.ts'
 
@@ -29,6 +29,10 @@ const keyFormats: Readonly<Record<string, KeyFormat>> = {
   'ip-families': {
     expected: 'IPv4, IPv6 or both',
     isValid: (items) => items.length <= 2 && items.every((item) => /^IPv[46]$/.test(item)),
+  },
+  'load-balancer-class': {
+    expected: 'a name such as service.k8s.aws/nlb',
+    isValid: (items) => items.length === 1 && items.every(isLabelKey),
   },
   'load-balancer-source-ranges': cidrs,
   'trusted-proxies': cidrs,

@@ -85,6 +85,7 @@ function mergeParameters(
     externalTrafficPolicy: singleValue('external-traffic-policy'),
     ipFamilyPolicy: singleValue('ip-family-policy'),
     ipFamilies: values.get('ip-families'),
+    loadBalancerClass: singleValue('load-balancer-class'),
     sourceRanges: values.get('load-balancer-source-ranges')?.map(canonicalCidr),
     trustedProxies: values.get('trusted-proxies')?.map(proxyCidr),
     usesProxyProtocol: usesProxyProtocol === undefined ? undefined : usesProxyProtocol === 'true',
