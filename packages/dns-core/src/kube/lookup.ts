@@ -47,7 +47,9 @@ export interface ZoneLookup {
   readonly zone: Name
   /** The same zone in the letter case of the query. */
   readonly queryZone: Name
-  /** Resolves a name outside the zone through the whole server. */
+  /** Reports whether later plugins may answer for a name that the zone lacks. */
+  readonly fallsThrough: (name: Name) => boolean
+  /** Resolves a name that is outside the zone, or falls through, with the whole server. */
   readonly lookup: (query: Query) => Eventually<Reply | undefined>
   /**
    * Called with each CNAME target that is followed, whether it exists or not, so that the cache can evict the reply
@@ -91,10 +93,8 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
     case rrType.IXFR:
       return { kind: 'refused' }
     case rrType.NS:
-      // Only the apex has NS records, and only if the query spells it in lower case.
-      return name === zoneLookup.zone && zoneLookup.queryZone === zoneLookup.zone
-        ? nameServerAnswer(zoneLookup, query)
-        : negativeAnswer(zoneLookup, query, name)
+      // Only the apex has NS records.
+      return name === zoneLookup.zone ? nameServerAnswer(zoneLookup, query) : negativeAnswer(zoneLookup, query, name)
     default:
       return negativeAnswer(zoneLookup, query, name)
   }
@@ -141,12 +141,7 @@ function findEntries(zoneLookup: ZoneLookup, name: Name): EntryLookup {
 
 /** Reports whether the name is `ns.dns.ZONE`, the zone's default name server. */
 function isDefaultNameServer(zoneLookup: ZoneLookup, name: Name): boolean {
-  // COMPAT: the query must spell the zone in lower case, because CoreDNS's isDefaultNS is case-sensitive.
-  return (
-    zoneLookup.queryZone === zoneLookup.zone &&
-    name.startsWith('ns.dns.') &&
-    name.slice('ns.dns.'.length) === zoneLookup.zone
-  )
+  return name.startsWith('ns.dns.') && name.slice('ns.dns.'.length) === zoneLookup.zone
 }
 
 function addressAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Eventually<LookupResult> {
@@ -210,9 +205,15 @@ function followAlias(
   const isLoop = previous.some(({ data }) => data.kind === 'name' && foldName(data.target) === foldName(target))
   if (isLoop) return emptyChain
   zoneLookup.onAlias?.(target)
-  if (isUnder(zoneLookup.zone, foldName(target))) return followInside(zoneLookup, query, cname, target, previous)
+  const isInside = isUnder(zoneLookup.zone, foldName(target))
+  if (isInside) {
+    const found = findEntries(zoneLookup, foldName(target))
+    if (found.kind !== 'missing')
+      return followInside(zoneLookup, withQuestion(query, target), cname, found.entries, previous)
+    if (!zoneLookup.fallsThrough(target)) return emptyChain
+  }
   return whenReady(zoneLookup.lookup(withQuestion(query, target)), (reply): ChainRecords => {
-    if (reply === undefined) return emptyChain
+    if (reply === undefined || (isInside && reply.answer.length === 0)) return emptyChain
     return { records: [cname, ...reply.answer], truncated: reply.truncated }
   })
 }
@@ -220,14 +221,12 @@ function followAlias(
 /** Follows a CNAME whose target is in this zone. The CNAME is omitted if the target yields no records. */
 function followInside(
   zoneLookup: ZoneLookup,
-  query: Query,
+  targetQuery: Query,
   cname: DnsRecord,
-  target: Name,
+  entries: readonly EndpointHostEntry[],
   previous: readonly DnsRecord[],
 ): Eventually<ChainRecords> {
-  const found = findEntries(zoneLookup, foldName(target))
-  if (found.kind === 'missing') return emptyChain
-  const targetRecords = addressesOf(zoneLookup, withQuestion(query, target), found.entries, [...previous, cname])
+  const targetRecords = addressesOf(zoneLookup, targetQuery, entries, [...previous, cname])
   return whenReady(targetRecords, ({ records, truncated }): ChainRecords => {
     return records.length === 0 ? { records: [], truncated } : { records: [cname, ...records], truncated }
   })

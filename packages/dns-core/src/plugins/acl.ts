@@ -15,7 +15,7 @@ import { foldName, longestZone, type Name } from '../message/name.ts'
 import { drop, next, type Outcome, replied } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
-import { emptyReply, extendedError } from '../message/reply.ts'
+import { emptyReply, extendedError, type Reply } from '../message/reply.ts'
 import { parseTypeMnemonic } from './shared/mnemonics.ts'
 import { zonesOrBlock } from './shared/zone-arguments.ts'
 
@@ -139,10 +139,10 @@ function decide(rules: readonly AclRule[], query: Query, server: ServerFacts, po
         return drop
       case 'block':
         ports.metrics.add('coredns_acl_blocked_requests_total', labels)
-        return replied({ ...emptyReply, rcode: rcode.REFUSED, ...extendedError(blockedError) })
+        return replied({ ...emptyReply, rcode: rcode.REFUSED, ...errorFor(query, blockedError) })
       case 'filter':
         ports.metrics.add('coredns_acl_filtered_requests_total', labels)
-        return replied({ ...emptyReply, ...extendedError(filteredError) })
+        return replied({ ...emptyReply, ...errorFor(query, filteredError) })
       case 'allow':
         ports.metrics.add('coredns_acl_allowed_requests_total', [server.server, server.view])
         return next
@@ -150,4 +150,9 @@ function decide(rules: readonly AclRule[], query: Query, server: ServerFacts, po
   }
   ports.metrics.add('coredns_acl_allowed_requests_total', [server.server, server.view])
   return next
+}
+
+/** Only a query with EDNS may get an OPT record (RFC 6891 §7), which copies its DO bit (RFC 3225 §3). */
+function errorFor({ edns }: Query, infoCode: number): Partial<Reply> {
+  return edns === undefined ? {} : { ...extendedError(infoCode), saysDnssecOk: edns.dnssecOk }
 }

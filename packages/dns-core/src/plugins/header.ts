@@ -28,11 +28,9 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
   },
   // `configure` validates the lines of the block, with CoreDNS's messages. `properties` only documents them.
   checksItself: true,
-  // COMPAT: only the first directive that has rules is used (CoreDNS plugin/header/setup.go).
   configure(input) {
-    for (const { block = [] } of input.directives) {
-      if (block.length > 0) return block.flatMap((line) => rulesOfLine(input, line))
-    }
+    const lines = input.directives.flatMap(({ block = [] }) => block)
+    if (lines.length > 0) return lines.flatMap((line) => rulesOfLine(input, line))
     // No `header` directive has a rule, which is an error.
     const last = input.directives[input.directives.length - 1]
     if (last !== undefined)

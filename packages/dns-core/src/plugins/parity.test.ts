@@ -1,7 +1,7 @@
-// Small behaviours of CoreDNS 1.15 that span several plugins.
+// Small behaviours of CoreDNS that span several plugins.
 
 import { namespace, service } from '@kubewire/kube-model/testing'
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { problemsOf, queryServer, testServer } from '../fixtures/ask-corefile.ts'
 import { queryOf } from '../message/query.ts'
 import { emptyReply, extendedError } from '../message/reply.ts'
@@ -84,4 +84,62 @@ it('encodes the version of chaos as UTF-8', async () => {
   expect(await queryServer(testServer('. {\nchaos é東\n}'), 'version.bind. TXT CH')).toContain(
     String.raw`"\195\169\230\157\177"`,
   )
+})
+
+describe('faults of CoreDNS 1.15.0 that it has fixed since', () => {
+  const objects = [
+    namespace('shop'),
+    service('shop/out', { type: 'ExternalName', externalName: 'nas.shop.svc.cluster.local' }),
+  ]
+
+  it.each([
+    ['fallthrough', 'nas', /CNAME nas.*A 192\.0\.2\.7/s],
+    ['fallthrough', 'other', /SOA/],
+    ['fallthrough in-addr.arpa', 'nas', /SOA/],
+  ])(
+    'with %j, an ExternalName to a missing Service gets the record of a later plugin for %s: %s',
+    async (line, name, reply) => {
+      const zone = `$ORIGIN cluster.local.\n@ 60 SOA ns admin 1 60 60 60 60\n${name}.shop.svc 60 A 192.0.2.7\n`
+      const server = testServer(`. {\nkubernetes cluster.local {\n${line}\n}\nfile /zone cluster.local\n}`, {
+        objects,
+        files: { '/zone': zone },
+      })
+      expect(await queryServer(server, 'out.shop.svc.cluster.local. A')).toMatch(reply)
+    },
+  )
+
+  it.each(['ClUsTeR.local. NS', 'ns.dns.ClUsTeR.local. A'])('answers %s as in lower case', async (question) => {
+    const server = testServer('. {\nkubernetes cluster.local\n}', { ports: { localAddresses: () => ['192.0.2.53'] } })
+    const lowerCase = await queryServer(server, question.replace('ClUsTeR', 'cluster'))
+    expect(lowerCase).not.toContain('SOA')
+    expect((await queryServer(server, question)).toLowerCase()).toBe(lowerCase.toLowerCase())
+  })
+
+  it.each([
+    [undefined, {}],
+    [
+      { dnssecOk: false, udpSize: 1232, version: 0, options: [] },
+      { ednsOptions: [{ code: 15 }], saysDnssecOk: false },
+    ],
+  ])('acl blocks a query with the EDNS %j with the OPT record %j', async (edns, expected) => {
+    const server = testServer('. {\nacl {\nblock\n}\n}')
+    const { ednsOptions, saysDnssecOk } = (await server.listeners[0].answer(queryOf('a.test.', 1, { edns }))).reply
+    expect({ ednsOptions: ednsOptions?.map(({ code }) => ({ code })), saysDnssecOk }).toEqual(expected)
+  })
+
+  it('applies the rules of all header blocks, in order', async () => {
+    const server = testServer('. {\nheader {\nresponse set aa ra\n}\nheader {\nresponse clear aa\n}\nwhoami\n}')
+    const { reply } = await server.listeners[0].answer(queryOf('a.test.', 1))
+    expect(reply).toMatchObject({ authoritative: false, recursionAvailable: true })
+  })
+
+  it.each([
+    ['FD00:0:0:0::5', 'fd00::5', true],
+    ['::ffff:192.0.2.9', '192.0.2.9', true],
+    ['FD00:0:0:0::5', 'fd00::6', false],
+  ])('transfer to %s admits %s: %s', async (to, address, isAdmitted) => {
+    const server = testServer(`. {\nkubernetes cluster.local\ntransfer {\nto ${to}\n}\n}`, { objects })
+    const reply = await queryServer(server, 'cluster.local. AXFR', { transport: 'tcp', client: { address, port: 1 } })
+    expect(reply.includes('REFUSED')).toBe(!isAdmitted)
+  })
 })

@@ -59,8 +59,9 @@ function configureRule(input: ConfigureInput, directive: Directive): TransferRul
   if (toArgs.length === 0) input.fail("'to' is required", directive.end)
   const addresses = toArgs.map(({ text }) => {
     const address = withoutPort(text)
-    if (text !== '*' && parseGoIp(address) === undefined) input.failPlain(`must specify an IP address: \`${address}'`)
-    return address
+    const canonical = text === '*' ? text : parseGoIp(address)
+    if (canonical === undefined) input.failPlain(`must specify an IP address: \`${address}'`)
+    return canonical ?? address
   })
   const source = lines.find((line) => line.name.text === 'source')?.args[0]
   if (source !== undefined && parseGoIp(source.text) === undefined) {

@@ -51,6 +51,7 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
   // The server's own addresses, for the records of the zone's name server.
   const localAddresses = ports.localAddresses()
   const hostSearchDomains = searchDomainsOf(ports.readFile('/etc/resolv.conf') ?? '')
+  const isPassedOn = (name: Name): boolean => fallsThrough(config.fallthrough, name)
   return {
     index,
     config,
@@ -65,9 +66,18 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
       const onAlias = (target: Name): void => {
         answeredBy.aliases = [...(answeredBy.aliases ?? []), target]
       }
-      const zoneLookup: ZoneLookup = { index, options, localAddresses, zone, queryZone, lookup, onAlias }
+      const zoneLookup: ZoneLookup = {
+        index,
+        options,
+        localAddresses,
+        zone,
+        queryZone,
+        lookup,
+        onAlias,
+        fallsThrough: isPassedOn,
+      }
       // The result may be a promise. `whenReady` waits only if it is one.
-      return whenReady(lookupZone(zoneLookup, query), (result) => outcomeOf(result, zoneLookup, config, query))
+      return whenReady(lookupZone(zoneLookup, query), (result) => outcomeOf(result, zoneLookup, query))
     },
     isReady: () => index.hasSynced(),
     // For `autopath @kubernetes`: the search path of the client's Pod. The final `''` stands for the bare name.
@@ -93,9 +103,7 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     // Whether one stored NXDOMAIN may answer all names at or below `suffix`. It may if none of the plugin's zones
     // begins at or below the suffix, and none of those names falls through.
     treatsAlike: (suffix) =>
-      !hasZoneUnder(suffix, options.zones) &&
-      !hasZoneUnder(suffix, config.fallthrough) &&
-      !fallsThrough(config.fallthrough, suffix),
+      !hasZoneUnder(suffix, options.zones) && !hasZoneUnder(suffix, config.fallthrough) && !isPassedOn(suffix),
   }
 }
 
@@ -108,14 +116,14 @@ function createUnsharedIndex(
   return { index, close: () => watch.close() }
 }
 
-function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: KubernetesConfig, query: Query): Outcome {
+function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, query: Query): Outcome {
   switch (result.kind) {
     case 'records':
       return replied({ ...authoritativeReply(result.answer, result.additional), truncated: result.truncated })
     case 'nodata':
       return replied(negativeReply(zoneLookup))
     case 'nxdomain': {
-      if (fallsThrough(config.fallthrough, query.name)) return next
+      if (zoneLookup.fallsThrough(query.name)) return next
       // Until the initial lists have arrived, a name may exist without being in the index yet.
       const code = zoneLookup.index.hasSynced() ? rcode.NXDOMAIN : rcode.SERVFAIL
       return replied({ ...negativeReply(zoneLookup), rcode: code })
