@@ -80,10 +80,9 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
     void supervised.exitStatus.then((status) => {
       clearInterval(timer)
       if (master === supervised) master = undefined
-      if (isExitExpected) return
-      // Workers outlive a killed master, and would keep serving stale configuration.
+      // Workers outlive a killed master, even during a shutdown, and would keep serving stale configuration.
       killProcessGroup(supervised.pid)
-      options.onExit(status)
+      if (!isExitExpected) options.onExit(status)
     })
   }
   if (runningPid !== undefined) supervise({ pid: runningPid, unref: () => {}, exitStatus: waitForExit(runningPid) })

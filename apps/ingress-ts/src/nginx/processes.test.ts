@@ -9,7 +9,7 @@ import { systemClock } from '@kubewire/daemon-kit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withConfigId } from './config-id.ts'
 import { detectNginxVersion } from './nginx-commands.ts'
-import { killProcessGroup, listWorkers, waitForExit } from './nginx-proc.ts'
+import { killProcessGroup, listWorkers, readProcessTitle, waitForExit } from './nginx-proc.ts'
 import { createNginxProcess } from './nginx-process.ts'
 import { createOldWorkerLimiter } from './old-workers.ts'
 import { findRunningNginx } from './running-nginx.ts'
@@ -60,6 +60,15 @@ it('reports a crashed master, and kills its workers', async () => {
   process.kill(pid, 'SIGKILL')
   await waitForExit(workers[0])
   expect([nginx.pid, onExit.mock.calls]).toEqual([undefined, [['SIGKILL']]])
+})
+
+it('kills the workers of a master that dies during quit', async () => {
+  const { nginx, pid, workers, onExit } = await start(old)
+  const quitting = nginx.quit(600_000)
+  process.kill(pid, 'SIGKILL')
+  await quitting
+  await vi.waitUntil(() => readProcessTitle(workers[0]) === '', 20_000)
+  expect(onExit).not.toHaveBeenCalled()
 })
 
 it('quit kills nginx at the time limit, and does not report an unexpected exit', async () => {
