@@ -6,7 +6,7 @@ import { type OutgoingHttpHeaders, validateHeaderValue } from 'node:http'
 import { errorOfStatus, type WatchStep } from '../../api/watch-error.ts'
 import { type Clock, systemClock } from '../../clock.ts'
 import { runCancellable } from '../transport/cancellable.ts'
-import type { WireResponse } from '../transport/connection.ts'
+import { errorCode, type WireResponse } from '../transport/connection.ts'
 import { createTransport, type TransportOptions } from '../transport/transport.ts'
 import type { ClientOptions } from './client-options.ts'
 import type { ApiServerAuth, Credentials } from './login.ts'
@@ -128,7 +128,14 @@ export function createHttpClient(auth: ApiServerAuth, options: HttpClientOptions
     throw error
   }
   return {
-    send: (request) => send(request).catch((thrown) => throwAsWatchError(thrown, request)),
+    send: (request) => {
+      const { signal: closed } = closeController
+      return send(request).catch((cause) => {
+        // `close` ends a request with the same code as a reset by the server, after which a GET would be retried.
+        const isClosed = closed.aborted && errorCode(cause) === 'ECONNRESET'
+        return throwAsWatchError(isClosed ? new Error('the client was closed', { cause }) : cause, request)
+      })
+    },
     delay: (request, ms) =>
       runCancellable([request.signal, closeController.signal], (signal) => clock.sleep(ms, signal)).catch((thrown) =>
         throwAsWatchError(thrown, request),

@@ -68,3 +68,18 @@ it("sends an election's requests while the program's own wait for qps", async ()
   await cluster.close()
   expect([await waiting, ...methods]).toEqual(['cancelled', 'DELETE', 'GET', 'PUT', 'GET', 'PUT'])
 })
+
+it.each([
+  ['close() ends a pending GET', (cluster) => cluster.close(), 'GET /version: the client was closed', 1],
+  ['a GET that the server resets is sent again', (_, socket) => socket.resetAndDestroy(), 'again', 2],
+])('%s', async (_, interrupt, result, count) => {
+  let requests = 0
+  const server = createServer((request, response) =>
+    ++requests === 1 ? interrupt(cluster, request.socket) : response.end('again'),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const cluster = await connectKubeconfig({ server: `http://127.0.0.1:${server.address().port}`, text: '' })
+  onTestFinished(() => cluster.close().then(() => void server.close()))
+  const outcome = await cluster.request({ method: 'GET', path: '/version' }).catch(({ message }) => message)
+  expect([outcome, requests]).toEqual([result, count])
+})
