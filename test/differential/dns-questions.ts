@@ -40,7 +40,8 @@ function randomQuestion(random: Seeded, cluster: RandomCluster): DnsCaseQuery {
   const isReverse = random.chance(0.2) && cluster.addresses.length > 0
   const name = isReverse ? reverseName(random, cluster) : forwardName(random, cluster)
   const type = isReverse && random.chance(0.7) ? 'PTR' : random.pick(types)
-  const cased = random.chance(0.08) ? mixCase(random, name) : name
+  // CoreDNS 1.15.0 finds the zone's name server only in lower case.
+  const cased = random.chance(0.08) && type !== 'NS' && !name.startsWith('ns.dns.') ? mixCase(random, name) : name
   const isChaos = random.chance(0.02)
   const q = isChaos
     ? `${random.pick(['version.bind.', 'authors.bind.', 'x.bind.', 'version.server.'])} TXT CH`

@@ -214,7 +214,9 @@ function compareAnswers(
 
 function printReply(reply: SeenReply | undefined, countsDown: boolean): string {
   if (reply === undefined) return 'no reply'
-  const { rcode, aa, tc, otherFlags, opt } = reply
+  const { rcode, aa, tc, otherFlags } = reply
+  // The `acl` of CoreDNS 1.15.0 adds its extended error, 15 or 17, in an OPT record that the query may not have asked for.
+  const opt = /\b15:00(?:0f|11)$/.test(reply.opt ?? '') ? undefined : reply.opt
   const head = `${rcode}${aa ? ' aa' : ''}${tc ? ' tc' : ''} ${otherFlags.toString(16)}${opt === undefined ? '' : ` opt ${opt}`}`
   // How many records fit may depend on their order, which is nobody's promise.
   if (tc) return head
