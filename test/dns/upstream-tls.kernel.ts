@@ -6,8 +6,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer, rootCertificates } from 'node:tls'
+import { startDnsServer } from '@kubewire/coredns-ts'
 import { verifyHostname } from '@kubewire/informer/internal'
+import { connectKubeconfig } from '@kubewire/informer/kubeconfig'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
+import { kubeconfigWith } from '../harness/cluster-pki.ts'
 import { startDaemonWorld } from './daemon-world.ts'
 import { frame } from './frames.ts'
 import { replyTo } from './mock-upstream.ts'
@@ -88,3 +91,36 @@ it.each([
 ])('does not start with files that cannot be used: %#', async (files, message) => {
   await expect(start(`tls ${files}`)).rejects.toThrow(message)
 })
+
+it.each([
+  [1024, true],
+  [2048, false],
+])(
+  'an RSA key of %i bits is reported as too small for an upstream, the API server and a listener: %s',
+  async (bits, isSmall) => {
+    const words = `req -x509 -newkey rsa:${bits} -nodes -subj /CN=a -keyout rsa.key -out rsa.pem -addext subjectAltName=IP:127.0.0.1`
+    execFileSync('openssl', words.split(' '), { cwd: dir, stdio: 'ignore' })
+    const peer = createServer(
+      { key: read('rsa.key'), cert: read('rsa.pem'), ciphers: 'DEFAULT@SECLEVEL=0' },
+      (socket) => socket.destroy(),
+    )
+    await once(peer.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void peer.close())
+    const address = `127.0.0.1:${peer.address().port}`
+    const world = await startDaemonWorld(`.:{{port}} {\nerrors\nforward . tls://${address} {\ntls ${dir}/rsa.pem\n}\n}`)
+    onTestFinished(world.close)
+    await world.ask('a.test.')
+    await world.daemon.waitUntil(() => world.daemon.output().includes('a.test. A: '))
+
+    const cluster = { server: `https://${address}`, 'certificate-authority': `${dir}/rsa.pem` }
+    const api = await connectKubeconfig({ text: JSON.stringify(kubeconfigWith(cluster, { token: 'a' })) })
+    onTestFinished(() => api.close())
+    const corefile = `tls://. {\nbind 127.0.0.1\ntls ${dir}/rsa.pem ${dir}/rsa.key\n}`
+    const messages = [
+      world.daemon.output(),
+      await api.request({ method: 'POST', path: '/' }).catch(String),
+      await startDnsServer({ corefile, port: 0, log() {} }).then((server) => server.close().then(String), String),
+    ]
+    expect(messages.map((message) => message.includes('key is too small'))).toEqual([isSmall, isSmall, isSmall])
+  },
+)

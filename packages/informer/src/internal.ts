@@ -1,6 +1,7 @@
 // Internal exports for the daemons. They may change in any release.
 
 export {
+  explainSmallKey,
   readSystemCaCertificates,
   serverNameOptions,
   splitPemCertificates,

@@ -3,14 +3,22 @@
 
 import type { EventEmitter } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
-import type { TLSSocket, TlsOptions } from 'node:tls'
+import { createSecureContext, type TLSSocket, type TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@kubewire/dns-core'
+import { explainSmallKey } from '@kubewire/informer/internal'
 
 /** Reads the certificate files and returns the options for a TLS server. Throws if a file cannot be read. */
 export function serverTlsOptions(tls: TlsConfig, handshakeTimeoutMs: number): TlsOptions {
+  const pair = { cert: readFileSync(tls.cert), key: readFileSync(tls.key) }
+  try {
+    createSecureContext(pair)
+  } catch (cause) {
+    // Creating the server reports any other fault.
+    const smallKey = explainSmallKey(cause)
+    if (smallKey !== undefined) throw new Error(`plugin/tls: ${tls.cert}: ${smallKey}`, { cause })
+  }
   return {
-    cert: readFileSync(tls.cert),
-    key: readFileSync(tls.key),
+    ...pair,
     ...(tls.ca === undefined ? {} : { ca: markTrustedForClientAuth(readFileSync(tls.ca, 'latin1')) }),
     handshakeTimeout: handshakeTimeoutMs,
     requestCert: tls.clientAuth !== undefined,

@@ -4,7 +4,13 @@
 import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
-import { readSystemCaCertificates, serverNameOptions, splitPemCertificates } from '@kubewire/informer/internal'
+import {
+  explainSmallKey,
+  readSystemCaCertificates,
+  serverNameOptions,
+  splitPemCertificates,
+} from '@kubewire/informer/internal'
+import { messageOf } from '@kubewire/kube-model/internal'
 import { fileErrorOf } from '../config/file-error.ts'
 
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
@@ -55,7 +61,9 @@ export class UpstreamTlsCache {
     // Close as soon as the upstream does. Node would first wait for pending writes, which may never finish if the
     // upstream reset the connection at the end of the handshake.
     socket.once('end', () => socket.destroy())
-    socket.on('error', () => {
+    socket.on('error', (error) => {
+      // This listener runs before those that report the error.
+      error.message = explainSmallKey(error) ?? error.message
       // If the error came before the handshake succeeded, do not offer the cached session again.
       if (!socket.authorized) this.sessions.delete(upstream)
     })
@@ -76,7 +84,7 @@ function createContext({ cert, key, ca }: TlsFiles): SecureContext {
     // As in CoreDNS, every listed certificate is a trust anchor, even an intermediate CA.
     return createSecureContext({ ...pair, ca: roots, allowPartialTrustChain: true })
   } catch (cause) {
-    throw new Error(`${errorPrefix}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
+    throw new Error(`${errorPrefix}: ${explainSmallKey(cause) ?? messageOf(cause)}`, { cause })
   }
 }
 

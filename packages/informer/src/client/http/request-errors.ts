@@ -9,6 +9,7 @@ import {
   type WatchStep,
 } from '../../api/watch-error.ts'
 import { errorCode } from '../transport/connection.ts'
+import { explainSmallKey } from '../transport/go-trust.ts'
 
 interface FailedRequest {
   readonly step: WatchStep
@@ -37,9 +38,10 @@ export function requestLabel({ method, pathAndQuery }: FailedRequest): string {
 
 function wrap(thrown: unknown, request: FailedRequest): WatchError {
   const code = errorCode(thrown)
-  const message = `${requestLabel(request)}: ${describe(thrown, request.signal)}`
+  const smallKey = explainSmallKey(thrown)
+  const message = `${requestLabel(request)}: ${smallKey ?? describe(thrown, request.signal)}`
   const parts: WatchErrorParts = { code: 'INF_CONNECT', step: request.step, message, cause: thrown }
-  if (tlsCodes.test(code)) return new WatchError({ ...parts, code: 'INF_TLS' })
+  if (tlsCodes.test(code) || smallKey) return new WatchError({ ...parts, code: 'INF_TLS' })
   if (invalidInputCodes.test(code)) return permanentError(parts)
   const mayHaveCreated = request.method === 'POST' && !unsentCodes.test(code)
   return new WatchError(mayHaveCreated ? { ...parts, message: `${message}; the object may exist` } : parts)
