@@ -167,3 +167,14 @@ it.each([
   await after(10)
   expect([first.codes, second.codes, first.inFlight.queryCount]).toEqual([codes, [0, 0], 0])
 })
+
+it.each([
+  [0, true],
+  [1, false],
+])("behind %i unsent bytes, a reply uses Node's buffer pool: %s", (writableLength, isPooled) => {
+  const { socket, sendMessage: send } = connect()
+  const write = vi.spyOn(Object.assign(socket, { writableLength }), 'write')
+  send(frames(1))
+  const [[bytes]] = write.mock.calls
+  expect(bytes.buffer.byteLength > bytes.length).toBe(isPooled)
+})

@@ -75,9 +75,14 @@ export function createTcpAcceptor(options: StreamListenerOptions): (socket: Stre
   return (socket) => void server.emit('connection', nodeSocketOf(socket))
 }
 
-/** Copies a short rest of the input. A view would hold a whole slab of Node's buffer pool: 64 KiB on Node 26. */
+/** Copies bytes that may be kept for long. In Node's buffer pool they would hold a whole slab, by default 64 KiB. */
+function copyOutsidePool(bytes: Buffer): Buffer {
+  return Buffer.from(new Uint8Array(bytes).buffer)
+}
+
+/** Copies a short rest of the input, which would hold all of its chunk. */
 function keepRest(rest: Buffer): Buffer {
-  return rest.length > 4096 ? rest : Buffer.from(new Uint8Array(rest).buffer)
+  return rest.length > 4096 ? rest : copyOutsidePool(rest)
 }
 
 /** Reads the queries of one TCP or TLS connection, and writes their replies. */
@@ -301,8 +306,12 @@ class ClientConnection implements ReplyTarget {
   }
 
   private flush(): void {
-    if (this.replyBatchBytes > 0 && this.socket.writable)
-      this.socket.write(Buffer.from(replyBatchBuffer.subarray(0, this.replyBatchBytes)))
+    const { socket } = this
+    if (this.replyBatchBytes > 0 && socket.writable) {
+      const replies = replyBatchBuffer.subarray(0, this.replyBatchBytes)
+      // The pool is faster, and replies that need not queue are usually sent at once.
+      socket.write(socket.writableLength > 0 ? copyOutsidePool(replies) : Buffer.from(replies))
+    }
     this.replyBatchBytes = 0
   }
 }
