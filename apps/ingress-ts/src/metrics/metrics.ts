@@ -90,6 +90,12 @@ export interface CertificateDetails {
 
 /** How long the webhook's counters are kept for an Ingress that is not served, so that a scrape sees its rejection. */
 const keepAdmissionCountersMs = 300_000
+/**
+ * Any client of the webhook can make up names. Beyond this many Ingresses that are not known to be served, and for a
+ * name that no object can have, a check is counted with empty labels.
+ */
+const maxUnservedCounters = 5000
+const possibleObjectKey = /^[^/]{0,63}\/[^/]{0,253}$/
 
 /** Registers the metrics. `className` is the value of the `class` label on the certificate metrics. */
 export function createControllerMetrics(
@@ -112,14 +118,26 @@ export function createControllerMetrics(
   }
   // When the webhook last checked each Ingress.
   const lastCheckMs = new Map<ObjectKey, number>()
+  const unserved = new Set<ObjectKey>()
+  const admissionLabelsOf = (namespace: string, ingress: string): { namespace: string; ingress: string } => {
+    const key = objectKey(namespace, ingress)
+    if (!lastCheckMs.has(key)) {
+      if (unserved.size >= maxUnservedCounters || !possibleObjectKey.test(key)) return { namespace: '', ingress: '' }
+      unserved.add(key)
+    }
+    lastCheckMs.set(key, systemClock.nowMs())
+    return { namespace, ingress }
+  }
   return {
     pruneAdmissionCounters: (isServed) => {
       for (const [key, atMs] of lastCheckMs) {
+        if (isServed(key)) unserved.delete(key)
         if (isServed(key) || systemClock.nowMs() - atMs < keepAdmissionCountersMs) continue
         const [namespace = '', ingress = ''] = key.split('/')
         for (const counter of Object.values(registered.admissionCounters))
           counter.remove({ ...labels, namespace, ingress })
         lastCheckMs.delete(key)
+        unserved.delete(key)
       }
     },
     recordPush: (kind, isAccepted) => registered.pushFailing.set({ ...labels, kind }, isAccepted ? 0 : 1),
@@ -139,8 +157,7 @@ export function createControllerMetrics(
     recordConfigAccepted: (nginx = 'http') => setCurrent(nginx, true),
     setConfigHash: (value) => registered.hash.set({ ...labels }, value),
     recordAdmission: (outcome, namespace, ingress, { ingressCount, checkSeconds, totalSeconds, configBytes }) => {
-      lastCheckMs.set(objectKey(namespace, ingress), systemClock.nowMs())
-      registered.admissionCounters[outcome].inc({ ...labels, namespace, ingress })
+      registered.admissionCounters[outcome].inc({ ...labels, ...admissionLabelsOf(namespace, ingress) })
       // ingress-nginx has separate metrics for rendering nginx.conf and for testing it. This webhook makes one check,
       // and never runs `nginx -t` (CVE-2025-1974), so both sets of metrics get the same values.
       const cost = registered.admissionCostGauges
