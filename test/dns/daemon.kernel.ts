@@ -75,7 +75,11 @@ describe('a daemon that serves a cluster', () => {
     const lines = body.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
     const pattern = /^([a-z_]+)(?:\{((?:[a-z_]+="(?:[^"\\]|\\.)*",?)*)\})? (?:[0-9.e+-]+|NaN)$/
     expect(lines.filter((line) => !pattern.test(line))).toEqual([])
-    const known = new Set([...metricDefinitions.map(({ name }) => name), 'kubewire_apiserver_silence_seconds'])
+    const known = new Set([
+      ...metricDefinitions.map(({ name }) => name),
+      'kubewire_apiserver_silence_seconds',
+      'kubewire_http_shed_total',
+    ])
     const names = lines.map((line) => (pattern.exec(line)?.[1] ?? '').replace(/_(bucket|sum|count)$/, ''))
     expect(names.filter((name) => !name.startsWith('process_') && !known.has(name))).toEqual([])
     expect(body).toContain(

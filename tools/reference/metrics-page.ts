@@ -1,7 +1,12 @@
 // The daemons' metrics, from the code that registers them.
 
 import { createLog, type Metrics } from '@kubewire/daemon-kit'
-import { createApiSilenceMetric, createStreamingMetrics, type StreamingMetrics } from '@kubewire/daemon-kit/internal'
+import {
+  addHttpShedMetric,
+  createApiSilenceMetric,
+  createStreamingMetrics,
+  type StreamingMetrics,
+} from '@kubewire/daemon-kit/internal'
 import { metricDefinitions } from '@kubewire/dns-core'
 import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metrics.ts'
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
@@ -60,6 +65,7 @@ function proxyMetrics(mode: string): Metrics {
 function daemonMetrics(): StreamingMetrics {
   const metrics = createStreamingMetrics()
   createApiSilenceMetric(metrics)
+  addHttpShedMetric(metrics)
   return metrics
 }
 

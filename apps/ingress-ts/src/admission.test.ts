@@ -118,6 +118,28 @@ describe('the admission webhook', () => {
     expect([413, 'closed']).toContain(await outcome)
   })
 
+  it.each([
+    [199_000, 200],
+    [201_000, 413],
+  ])('responds to a review of 8 MB with %i empty objects with %i', async (count, status) => {
+    const padding = `{"a":[${Array(count).fill('{}')}],"b":"${'x'.repeat(8e6)}",`
+    expect((await ask(review('shop.example.org').replace('{', padding))).status).toBe(status)
+  })
+
+  it('answers 250 concurrent reviews from one address', async () => {
+    const { promise, resolve } = Promise.withResolvers()
+    let waiting = 0
+    const waitForAll = () => {
+      if (++waiting === 250) resolve(false)
+      return promise
+    }
+    const body = review('shop.example.org').replace('{', `{"a":"${'x'.repeat(20_000)}",`)
+    await waitForNewSecrets.withImplementation(waitForAll, async () => {
+      const replies = await Promise.all(Array.from({ length: 250 }, () => ask(body)))
+      expect(replies.map(({ status }) => status)).toEqual(Array(250).fill(200))
+    })
+  })
+
   it('serves a renewed certificate to the next connection', async () => {
     const fingerprint = await renew()
     await vi.waitFor(async () => expect((await ask('{}')).fingerprint).toBe(fingerprint), 10_000)

@@ -6,12 +6,14 @@
 import { readFile } from 'node:fs/promises'
 import {
   type EndpointReply,
+  type EndpointRequest,
   type Endpoints,
   type Log,
   serveEndpoints,
   systemClock,
   watchFile,
 } from '@kubewire/daemon-kit'
+import { createHttpBudget } from '@kubewire/daemon-kit/internal'
 import type { ClusterSnapshot, Ingress } from '@kubewire/kube-model'
 import { type GatewayRoute, gatewayGroup, withoutGatewayKinds } from '@kubewire/kube-model/gateway'
 import type { Admission, ExtendedOptions } from '@kubewire/nginx-gen'
@@ -51,6 +53,11 @@ export interface AdmissionWebhookOptions {
 
 // Larger requests are rejected before they are parsed (CVE-2026-24514).
 const maxReviewBytes = 9 * 1024 * 1024 - 1
+// `{},` is three bytes of JSON, but about 64 once parsed, so the number of values is limited too.
+const maxReviewValues = 400_000
+const parsedValueBytes = 64
+/** Room for the largest review as bytes, as text and parsed. */
+const minBudgetBytes = 48 * 1024 * 1024
 
 /** Starts the HTTPS server. The certificate and key are reloaded when either file changes. */
 export async function serveAdmission(webhook: AdmissionWebhookOptions): Promise<Endpoints> {
@@ -60,8 +67,9 @@ export async function serveAdmission(webhook: AdmissionWebhookOptions): Promise<
     port,
     tls: await readKeyPair(webhook),
     maxBodyBytes: maxReviewBytes,
+    budget: createHttpBudget({ minBytes: minBudgetBytes }),
     log: webhook.log,
-    routes: { '/': ({ body }) => answerReview(body, webhook) },
+    routes: { '/': (request) => answerReview(request, webhook) },
   })
   const certificateWatch = merge(watchFile(webhook.certificateFile), watchFile(webhook.keyFile)).subscribe(() => {
     readKeyPair(webhook)
@@ -95,7 +103,13 @@ interface AdmissionReview {
   }
 }
 
-async function answerReview(body: string, webhook: AdmissionWebhookOptions): Promise<EndpointReply> {
+async function answerReview(
+  { body, reserve }: EndpointRequest,
+  webhook: AdmissionWebhookOptions,
+): Promise<EndpointReply> {
+  const values = countJsonValues(body)
+  if (values > maxReviewValues || reserve?.(body.length + values * parsedValueBytes) === false)
+    return { status: 413, body: `expected an AdmissionReview with at most ${maxReviewValues} values\n` }
   const review = parseReview(body)
   const { uid, kind, object, oldObject } = review?.request ?? {}
   const hasRequest = uid !== undefined && object !== undefined && object !== null
@@ -158,6 +172,13 @@ async function checkIngress(
       reason: admission.message,
     })
   return admission
+}
+
+/** Returns an upper bound: every nested value follows one of these characters, which strings may contain too. */
+function countJsonValues(text: string): number {
+  let count = 0
+  for (const opener of '{[,') for (let at = text.indexOf(opener); at >= 0; at = text.indexOf(opener, at + 1)) count++
+  return count
 }
 
 function parseReview(body: string): AdmissionReview | undefined {

@@ -3,6 +3,7 @@
 
 import { connectCluster, createShutdown, type Log, type Shutdown } from '@kubewire/daemon-kit'
 import {
+  addHttpShedMetric,
   apiClientOptions,
   createApiSilenceMetric,
   createStreamingMetrics,
@@ -40,6 +41,7 @@ export async function createDaemonContext(
   // The limit applies to each shutdown step. It is long because nginx waits for its open connections.
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createStreamingMetrics()
+  addHttpShedMetric(metrics)
   // `trackContact` wraps the cluster so that its watches update the gauge `kubewire_apiserver_silence_seconds`.
   const trackContact = createApiSilenceMetric(metrics)
   const cluster = trackContact(

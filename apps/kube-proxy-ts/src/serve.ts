@@ -3,7 +3,12 @@
 
 import { hostname } from 'node:os'
 import { connectCluster, createMetrics, systemClock } from '@kubewire/daemon-kit'
-import { apiClientOptions, apiServerHost, createApiSilenceMetric } from '@kubewire/daemon-kit/internal'
+import {
+  addHttpShedMetric,
+  apiClientOptions,
+  apiServerHost,
+  createApiSilenceMetric,
+} from '@kubewire/daemon-kit/internal'
 import { captureNodeState } from '@kubewire/iptables-gen/internal'
 import { awaitNode, watchNode } from './cluster/node.ts'
 import { watchObjects } from './cluster/watch-objects.ts'
@@ -24,6 +29,7 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   const { configuration, log, shutdown, master } = options
   const clock = systemClock
   const registry = createMetrics()
+  addHttpShedMetric(registry)
   await setOomScore(configuration.oomScoreAdj, log)
 
   // Watch Services, EndpointSlices and this Node. The initial lists load while the rest of the startup continues.

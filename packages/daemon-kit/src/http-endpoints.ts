@@ -1,13 +1,16 @@
 // A small HTTP or HTTPS server for the daemons' health, readiness, metrics and webhook endpoints. It limits the number
-// of connections and the duration and size of requests, so that a slow or hostile client cannot exhaust the daemon's
-// resources.
+// and memory of connections, and the duration and size of requests, so that a slow or hostile client can neither
+// exhaust the daemon's resources nor lock out other clients.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo, ListenOptions, Socket } from 'node:net'
 import { messageOf } from '@kubewire/kube-model/internal'
+import type { ClientBudget } from './client-budget.ts'
+import { createHttpBudget, type HttpExchange, limitHttpServer } from './http-limits.ts'
 import type { Log } from './log.ts'
-import { type StreamedBody, streamBody } from './scrape-reply.ts'
+import { type StreamedBody, streamBody, streamingBytes } from './scrape-reply.ts'
+import { createScrapeTurns } from './scrape-turns.ts'
 
 /** The request that a handler receives. */
 export interface EndpointRequest {
@@ -20,6 +23,11 @@ export interface EndpointRequest {
   readonly body: string
   /** The address that the client connected to. */
   readonly localAddress?: string | undefined
+  /**
+   * Charges memory that the handler is about to use to the server's budget. Returns false if the connection is closed,
+   * possibly to make room.
+   */
+  reserve?(bytes: number): boolean
 }
 
 /** The response that a handler returns. The defaults are status 200 and `text/plain; charset=utf-8`. */
@@ -35,7 +43,7 @@ export interface ScrapeReply extends EndpointReply, StreamedBody {}
 
 /**
  * Handles the requests of one route. A route that ends in `/` matches every path below it, and the longest match wins,
- * as in Go's `ServeMux`.
+ * as in Go's `ServeMux`. The route `/metrics` handles only a few requests of one client address at a time.
  */
 export type EndpointHandler = (request: EndpointRequest) => EndpointReply | Promise<EndpointReply>
 
@@ -57,8 +65,10 @@ export interface EndpointOptions {
    * `setTls` are passed to Node whole, so TLS options that their types do not list also take effect.
    */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca?: string }
-  /** Connections beyond this number are closed immediately. Defaults to 256. */
+  /** Beyond this number, the oldest connection of the address that has most is closed. Defaults to 256. */
   readonly maxConnections?: number
+  /** Bounds the memory of the connections. By default, all servers of the process share one budget. */
+  readonly budget?: ClientBudget
   /** A larger request body gets a 413 response. Defaults to 0, which allows no body. */
   readonly maxBodyBytes?: number
   /** The time allowed for receiving a whole request. Defaults to 10 seconds. */
@@ -74,6 +84,21 @@ export interface Endpoints {
   close(): Promise<void>
 }
 
+type Exchange = HttpExchange<IncomingMessage, ServerResponse>
+
+/** The memory of a connection, with the largest incomplete request head. */
+const connectionBytes = { plain: 32 * 1024, tls: 96 * 1024 }
+/** A reply grows with the daemon's own data, and must be sent even if it is larger than the budget. */
+const maxChargedReplyBytes = 2 ** 20
+
+let processBudget: ClientBudget | undefined
+let shedCount = 0
+
+/** Returns how many connections all servers of the process have closed at a limit. */
+export function countShedConnections(): number {
+  return shedCount
+}
+
 /** Starts listening. Rejects with Node's error when the address cannot be bound. */
 export async function serveEndpoints(options: EndpointOptions): Promise<Endpoints> {
   const { requestTimeoutMs = 10_000 } = options
@@ -85,17 +110,28 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
     connectionsCheckingInterval: 1000,
     maxHeaderSize: 16 * 1024,
   }
-  const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
-    void handleRequest(options, request, response)
-  const tlsServer = options.tls ? createTlsServer({ ...limits, ...options.tls }, onRequest) : undefined
-  const server: Server = tlsServer ?? createServer(limits, onRequest)
+  const tlsServer = options.tls ? createTlsServer({ ...limits, ...options.tls }) : undefined
+  const server: Server = tlsServer ?? createServer(limits)
+  processBudget ??= createHttpBudget()
+  const takeTurn = createScrapeTurns()
+  const track = limitHttpServer(
+    server,
+    {
+      budget: options.budget ?? processBudget,
+      connectionBytes: tlsServer ? connectionBytes.tls : connectionBytes.plain,
+      maxConnections: options.maxConnections ?? 256,
+      maxBodyBytes: options.maxBodyBytes ?? 0,
+      onShed: () => void shedCount++,
+    },
+    (exchange: Exchange) => handleExchange(options, takeTurn, exchange),
+  )
+  server.on('connection', track)
   // Otherwise Node breaks off a streamed response once the client has closed its side, as `nc -N` does.
   Object.assign(server, { httpAllowHalfOpen: true })
   server.on(tlsServer ? 'secureConnection' : 'connection', (socket: Socket) => {
     socket.allowHalfOpen = true
     socket.once('end', () => destroyIfUnanswered(socket))
   })
-  server.maxConnections = options.maxConnections ?? 256
   server.on('clientError', (_error, socket) => socket.destroy())
   tlsServer?.on('tlsClientError', (_error, socket) => socket.destroy())
   await new Promise<void>((resolve, reject) => {
@@ -138,18 +174,52 @@ function listenOptionsOf({ address, port, isIpv6Only: ipv6Only = false }: Endpoi
   return omitsHost ? { port, ipv6Only } : { port, ipv6Only, host: address }
 }
 
-async function handleRequest(
+async function handleExchange(
   options: EndpointOptions,
-  request: IncomingMessage,
-  response: ServerResponse,
+  takeTurn: ReturnType<typeof createScrapeTurns>,
+  exchange: Exchange,
 ): Promise<void> {
-  const logError = (error: unknown): void =>
-    options.log?.error(`http endpoint ${request.url ?? ''}: ${messageOf(error)}`)
-  const reply = await replyTo(options, request).catch((error: unknown): EndpointReply => {
+  const { request, response } = exchange
+  // A pipelined request starts only when the responses before it have been sent.
+  if (response.socket === null)
+    await Promise.race([new Promise((resolve) => response.once('socket', resolve)), exchange.closed])
+  // Only the path and query are used, so the base URL is a placeholder.
+  const url = URL.parse(request.url ?? '/', 'http://localhost')
+  if (url === null) return sendReply(options, exchange, () => ({ status: 400, body: 'invalid URL\n' }))
+  const route = findRoute(options.routes, url.pathname)
+  const handler = route === undefined ? undefined : options.routes[route]
+  if (handler === undefined) return sendReply(options, exchange, () => notFound)
+  const body = await exchange.body
+  if (body === undefined) return sendReply(options, exchange, () => tooLarge)
+  const answer = (): Promise<void> =>
+    sendReply(options, exchange, () =>
+      handler({
+        method: request.method ?? 'GET',
+        path: url.pathname,
+        query: url.searchParams,
+        headers: request.headers,
+        body: body.toString('utf8'),
+        localAddress: request.socket.localAddress,
+        reserve: exchange.reserve,
+      }),
+    )
+  return route === '/metrics' ? takeTurn(exchange, answer) : answer()
+}
+
+async function sendReply(
+  { log }: EndpointOptions,
+  exchange: Exchange,
+  createReply: () => ReturnType<EndpointHandler>,
+): Promise<void> {
+  const { request, response } = exchange
+  if (!exchange.isOpen) return
+  const logError = (error: unknown): void => log?.error(`http endpoint ${request.url ?? ''}: ${messageOf(error)}`)
+  const reply = await Promise.try(createReply).catch((error: unknown): EndpointReply => {
     logError(error)
     return { status: 500, body: 'internal error\n' }
   })
-  if (response.destroyed) return
+  const replyBytes = Math.min(reply.body.length, maxChargedReplyBytes) + (isScrapeReply(reply) ? streamingBytes : 0)
+  if (!exchange.reserve(replyBytes) || response.destroyed) return
   const headers = { 'content-type': reply.contentType ?? 'text/plain; charset=utf-8', ...reply.headers }
   response.statusCode = reply.status ?? 200
   for (const [name, value] of Object.entries(headers)) response.setHeader(name, value)
@@ -164,30 +234,12 @@ function isScrapeReply(reply: EndpointReply): reply is ScrapeReply {
   return 'moreText' in reply
 }
 
-async function replyTo(options: EndpointOptions, request: IncomingMessage): Promise<EndpointReply> {
-  // Only the path and query are used, so the base URL is a placeholder.
-  const url = new URL(request.url ?? '/', 'http://localhost')
-  const handler = findRoute(options.routes, url.pathname)
-  if (handler === undefined) return notFound
-  const body = await readBody(request, options.maxBodyBytes ?? 0)
-  if (body === undefined) return { status: 413, body: 'request body too large\n', headers: { connection: 'close' } }
-  const { method = 'GET', headers } = request
-  return handler({
-    method,
-    path: url.pathname,
-    query: url.searchParams,
-    headers,
-    body,
-    localAddress: request.socket.localAddress,
-  })
-}
-
-function findRoute(routes: EndpointOptions['routes'], path: string): EndpointHandler | undefined {
-  if (Object.hasOwn(routes, path)) return routes[path]
+function findRoute(routes: EndpointOptions['routes'], path: string): string | undefined {
+  if (Object.hasOwn(routes, path)) return path
   const prefix = Object.keys(routes)
     .filter((route) => route.endsWith('/') && path.startsWith(route))
     .reduce((longest, route) => (route.length > longest.length ? route : longest), '')
-  return prefix === '' ? undefined : routes[prefix]
+  return prefix === '' ? undefined : prefix
 }
 
 // The response of Go's `http.NotFound`.
@@ -197,14 +249,4 @@ const notFound: EndpointReply = {
   body: '404 page not found\n',
 }
 
-/** Reads the request body, or returns `undefined` if it exceeds `maxBytes`. */
-async function readBody(request: IncomingMessage, maxBytes: number): Promise<string | undefined> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length
-    if (bytes > maxBytes) return undefined
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString('utf8')
-}
+const tooLarge: EndpointReply = { status: 413, body: 'request body too large\n', headers: { connection: 'close' } }

@@ -2,15 +2,17 @@
 
 export { apiClientOptions, apiServerHost, pagedListOptions } from './api-client.ts'
 export { createApiSilenceMetric, type TrackApiServerContact } from './api-contact.ts'
+export type { ClientBudget } from './client-budget.ts'
 export { wallClockMs } from './clock.ts'
 export { withoutExperimentalWarning } from './experimental.ts'
 export { errnoName, type Ffi, loadFfi } from './ffi.ts'
 export { installDefaultSignalHandlers } from './guard-signals.ts'
 export type { ScrapeReply } from './http-endpoints.ts'
+export { createHttpBudget, type HttpConnection, type HttpExchange, limitHttpServer } from './http-limits.ts'
 export { describeImportError, isTypeScriptFile } from './import-error.ts'
 export { addressesWithCarrier, readAddressesFromProc } from './local-addresses.ts'
 export { createLogWriter } from './log.ts'
-export { createStreamingMetrics, type StreamingMetrics } from './metrics.ts'
+export { addHttpShedMetric, createStreamingMetrics, type StreamingMetrics } from './metrics.ts'
 export {
   histogramNumbers,
   linePrefixesOf,

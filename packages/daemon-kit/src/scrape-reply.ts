@@ -12,6 +12,8 @@ export interface StreamedBody {
 }
 
 const pieceLength = 64 * 1024
+/** The memory for sending one response: the state of gzip, and the pieces between the streams. */
+export const streamingBytes: number = 512 * 1024
 /** A client that takes nothing for this long is disconnected, so that stalled ones cannot use up the connections. */
 const stallTimeoutMs = 30_000
 
@@ -28,9 +30,9 @@ export async function streamBody(
   response.setTimeout(stallTimeoutMs)
   let failure: { readonly cause: unknown } | undefined
   async function* pieces(): AsyncGenerator<string> {
-    let piece = body
+    let piece = ''
     try {
-      for (const text of moreText) {
+      for (const text of textsOf(body, moreText)) {
         piece += text
         if (piece.length < pieceLength) continue
         yield piece
@@ -50,6 +52,16 @@ export async function streamBody(
   await sent.catch(() => {
     if (failure !== undefined) throw failure.cause
   })
+}
+
+/** Cuts `body` into pieces too, at line ends, so that no copy of all of it waits for a slow client. */
+function* textsOf(body: string, moreText: Iterable<string>): Iterable<string> {
+  for (let start = 0; start < body.length;) {
+    const end = body.indexOf('\n', start + pieceLength) + 1 || body.length
+    yield body.slice(start, end)
+    start = end
+  }
+  yield* moreText
 }
 
 function acceptsGzip(header: string): boolean {

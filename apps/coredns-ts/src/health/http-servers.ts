@@ -3,6 +3,7 @@
 // `prometheus { tls FILE }`, which sets TLS, basic authentication, headers and a rate limit for scrapes.
 
 import type { Log } from '@kubewire/daemon-kit'
+import type { ClientBudget } from '@kubewire/daemon-kit/internal'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
 import { readWebConfig } from '../metrics/web-config.ts'
 import { createHttpRoutes, type HttpState } from './http-routes.ts'
@@ -21,7 +22,7 @@ export interface HttpServers {
 }
 
 /** Creates the set of servers, which is empty until the first `switchTo`. */
-export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
+export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort, budget: ClientBudget): HttpServers {
   const routes = createHttpRoutes(state)
   // The open sockets, keyed by `address:port`.
   const openSockets = new Map<string, OpenHttpSocket>()
@@ -43,7 +44,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
     const conflicting = [...specs].filter(([, spec]) => hasConflict(spec))
     for (const [key, spec] of [...unobstructed, ...conflicting]) {
       await closeWhere((other) => conflictsWith(other, spec))
-      if (!openSockets.has(key)) openSockets.set(key, await openHttpSocket(spec, routes, log))
+      if (!openSockets.has(key)) openSockets.set(key, await openHttpSocket(spec, routes, log, budget))
     }
   }
   // Completes a switch: closes the unused sockets, updates the plugins of the others, and measures the

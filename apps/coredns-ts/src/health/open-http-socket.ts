@@ -3,6 +3,7 @@
 // and a rate limit.
 
 import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
+import type { ClientBudget } from '@kubewire/daemon-kit/internal'
 import { readWebConfig } from '../metrics/web-config.ts'
 import type { HttpRoute } from './http-routes.ts'
 import { canonicalAddress, type HttpPlugin, type HttpSocketSpec, rethrowWithPluginNames } from './http-socket-specs.ts'
@@ -26,6 +27,7 @@ export async function openHttpSocket(
   spec: HttpSocketSpec,
   routes: readonly HttpRoute[],
   log: Log,
+  budget: ClientBudget,
 ): Promise<OpenHttpSocket> {
   const { address, port, webConfigPath } = spec
   const webConfig = webConfigPath === undefined ? undefined : readWebConfig(webConfigPath)
@@ -41,6 +43,7 @@ export async function openHttpSocket(
     address,
     port,
     log,
+    budget,
     routes: Object.fromEntries(routes.map((route) => [route.path, handlerOf(route)])),
     ...(webConfig?.tls && { tls: webConfig.tls }),
   }).catch(rethrowWithPluginNames(spec.servedPlugins.map(({ plugin }) => plugin)))

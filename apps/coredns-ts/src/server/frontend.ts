@@ -72,7 +72,7 @@ export function createFrontend(
     inFlight,
     requestCounter: createRequestCounter(metrics),
   })
-  const httpServers = createHttpServers(httpState, log, metrics)
+  const httpServers = createHttpServers(httpState, log, metrics, services.httpBudget)
 
   // Switches the DNS sockets to `next`, and makes it the running configuration.
   const activate = async (next: CorefileInstance): Promise<void> => {

@@ -3,6 +3,7 @@
 // and `https` plugins supply the settings.
 
 import type { Log } from '@kubewire/daemon-kit'
+import type { ClientBudget } from '@kubewire/daemon-kit/internal'
 import type { ErrorBoundary, HttpsConfig, Listener, MemoryLimits, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
 import type { RequestCounter } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
@@ -25,6 +26,7 @@ export interface ListenerServices {
   /** Catches and logs unexpected exceptions, so that the server keeps running. */
   readonly errorBoundary: ErrorBoundary
   readonly memoryLimits: MemoryLimits
+  readonly httpBudget: ClientBudget
   readonly inFlight: InFlightQueries
 }
 
@@ -41,7 +43,7 @@ const defaultHttpsConnections = 200
 export function createListenerHandler(
   fallbackQueryHandler: QueryHandler,
   queryHandlerAt: StreamListenerOptions['queryHandlerAt'],
-  { metrics, memoryLimits }: ListenerServices,
+  { metrics, memoryLimits, httpBudget }: ListenerServices,
 ): ListenerHandler {
   const { listener } = fallbackQueryHandler
   // COMPAT: without the `tls` plugin, a `tls://` or `https://` listener speaks plaintext, for use behind a proxy that
@@ -58,7 +60,7 @@ export function createListenerHandler(
     tls,
     timeouts: pluginConfigOf<TimeoutsConfig>(listener, 'timeouts') ?? {},
     bufferBudget: memoryLimits.streamBuffers,
-    // Counts a connection that is closed because the memory budget `bufferBudget` is used up.
+    // Counts a connection that is closed because a memory budget is used up.
     onBudgetExceeded: () => metrics.add('kubewire_dns_shed_total', ['connection']),
   }
   // Identifies which clients may connect: the scheme and the TLS client authentication. A reload that changes it closes
@@ -81,7 +83,7 @@ export function createListenerHandler(
     queryHandler: fallbackQueryHandler,
     clientAuthFingerprint,
     connectionLimits: connectionLimitsOf(maxConnections === 0 ? connectionLimit : maxConnections),
-    accept: createHttpsAcceptor(options, maxStreams, countStatus),
+    accept: createHttpsAcceptor(options, httpBudget, maxStreams, countStatus),
   }
 }
 

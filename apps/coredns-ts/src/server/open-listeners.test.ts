@@ -10,8 +10,8 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect as connectTls } from 'node:tls'
+import { createHttpBudget } from '@kubewire/daemon-kit/internal'
 import {
-  ByteBudget,
   createDnsServer,
   createErrorBoundary,
   divideMemory,
@@ -62,6 +62,7 @@ async function listen(text, limits = {}, backend = 'auto') {
     requestCounter: createRequestCounter(metrics),
     errorBoundary: createErrorBoundary(plainPorts()),
     memoryLimits: { ...divideMemory(), ...limits },
+    httpBudget: createHttpBudget({ limitBytes: 0, minBytes: limits.httpBytes ?? 2 ** 24 }),
     inFlight: new InFlightQueries(),
   })
   onTestFinished(listeners.close)
@@ -171,8 +172,8 @@ describe('DNS over HTTP', () => {
   })
 
   it('closes the connection if a body exceeds the memory budget, and releases the memory of each body', async () => {
-    const { metrics } = await listen(block('https'), { streamBuffers: new ByteBudget(100) })
-    expect([await send(padded(100)), await send(padded(101)), await send(padded(100))]).toEqual([
+    const { metrics } = await listen(block('https'), { httpBytes: 50_000 })
+    expect([await send(padded(30_000)), await send(padded(40_000)), await send(padded(30_000))]).toEqual([
       'max-age=7',
       'closed',
       'max-age=7',

@@ -2,7 +2,13 @@
 // connections, timers, memory limits and the UDP backend (which uses either Node's sockets or direct libc calls).
 
 import { createMetrics } from '@kubewire/daemon-kit'
-import { createApiSilenceMetric, type TrackApiServerContact } from '@kubewire/daemon-kit/internal'
+import {
+  addHttpShedMetric,
+  type ClientBudget,
+  createApiSilenceMetric,
+  createHttpBudget,
+  type TrackApiServerContact,
+} from '@kubewire/daemon-kit/internal'
 import { createErrorBoundary, divideMemory, type ErrorBoundary, metricDefinitions } from '@kubewire/dns-core'
 import { connectToApiServer } from '../cluster/connect-access.ts'
 import { createClusterLeaser } from '../cluster/shared-clusters.ts'
@@ -19,6 +25,8 @@ import type { InstanceOptions } from './instance.ts'
 /** The process-wide services that every loaded configuration is started with. */
 export interface ProcessServices extends InstanceOptions {
   readonly errorBoundary: ErrorBoundary
+  /** Bounds the memory of all HTTP clients: those of DNS over HTTPS, health, readiness and metrics. */
+  readonly httpBudget: ClientBudget
   /** Returns all metrics of this process in the Prometheus text format. */
   metricsText(): Promise<string>
 }
@@ -30,6 +38,7 @@ export function createProcessServices(options: DnsServeOptions, isReloadFailing:
   // plugins. `processMetrics` has general ones, such as `process_*`.
   const metrics = createMetricStore(metricDefinitions)
   const processMetrics = createMetrics()
+  addHttpShedMetric(processMetrics)
   // This metric counts what is dropped to stay within the memory limit. Initialize its series to 0, because Prometheus'
   // rate() would otherwise miss their first increase.
   for (const kind of ['query', 'connection', 'log']) metrics.add('kubewire_dns_shed_total', [kind], 0)
@@ -42,6 +51,7 @@ export function createProcessServices(options: DnsServeOptions, isReloadFailing:
     log: (_level, message) => log.error(message),
   })
   const runTimer = errorBoundary.guard('timer', (callback: () => void) => callback())
+  const limitBytes = workerMemoryLimitBytes(options.workerCount)
   let backend: UdpBackend | undefined
   return {
     log,
@@ -52,7 +62,8 @@ export function createProcessServices(options: DnsServeOptions, isReloadFailing:
     metrics,
     errorBoundary,
     // Split this process's share of the memory limit among caches, waiting queries and connections.
-    memoryLimits: divideMemory(workerMemoryLimitBytes(options.workerCount)),
+    memoryLimits: divideMemory(limitBytes),
+    httpBudget: createHttpBudget({ limitBytes }),
     leaseClusters: createSharedClusters(options, metrics, errorBoundary, createApiSilenceMetric(processMetrics)),
     metricsText: async () => {
       metrics.set('kubewire_dns_reload_failing', [], Number(isReloadFailing()))

@@ -3,10 +3,15 @@
 // core/dnsserver/server_https.go.
 
 import type { EventEmitter } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2'
-import type { Socket } from 'node:net'
+import { createServer, type ServerResponse } from 'node:http'
+import { createSecureServer } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
+import {
+  type ClientBudget,
+  type HttpConnection,
+  type HttpExchange,
+  limitHttpServer,
+} from '@kubewire/daemon-kit/internal'
 import { decodeMessage } from '@kubewire/dns-core'
 import { answerThroughPlugins } from '../query/answer-bytes.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
@@ -26,52 +31,51 @@ const defaultIdleMs = 10_000
 /** The default limit of concurrent HTTP/2 streams per connection (CoreDNS core/dnsserver/server_https.go). */
 const defaultMaxStreams = 250
 
-type Request = IncomingMessage | Http2ServerRequest
-
-/** An HTTP/1.1 or HTTP/2 response. This file uses only the methods that both have. */
-type Response = ServerResponse | Http2ServerResponse
-
 /**
  * Returns a handler that serves an accepted connection with HTTPS, or with plain HTTP if there is no certificate. A
  * `maxStreams` of 0 selects the default.
  */
 export function createHttpsAcceptor(
   options: StreamListenerOptions,
+  budget: ClientBudget,
   maxStreams: number,
   countStatus: (status: number) => void,
 ): (socket: StreamSocket) => void {
   const idleMs = options.timeouts.idleMs ?? defaultIdleMs
-  // Keyed by client address and port. Only a complete query or response resets a timer, so a client cannot hold a
-  // connection open by sending slowly.
-  const idleTimers = new Map<string, NodeJS.Timeout>()
-  const server = createDohServer(options, idleMs, maxStreams || defaultMaxStreams, (request, response) => {
-    const { socket } = request
-    const resetIdleTimer = (): void => void idleTimers.get(peerKey(socket))?.refresh()
-    response.on('finish', resetIdleTimer)
-    answerRequest(request, response, options, countStatus, resetIdleTimer).catch(() => socket.destroy())
+  // Only a complete query or response resets a timer, so a client cannot hold a connection open by sending slowly.
+  const idleTimers = new WeakMap<HttpConnection, NodeJS.Timeout>()
+  const server = createDohServer(options, idleMs, maxStreams || defaultMaxStreams)
+  const limits = {
+    budget,
+    // listen-bounded.ts limits the connections themselves.
+    connectionBytes: 0,
+    maxConnections: Number.POSITIVE_INFINITY,
+    maxBodyBytes: maxMessageBytes,
+    onShed: options.onBudgetExceeded,
+  }
+  const track = limitHttpServer(server, limits, (exchange) => {
+    const resetIdleTimer = (): void => void idleTimers.get(exchange.connection)?.refresh()
+    exchange.response.on('finish', resetIdleTimer)
+    return answerRequest(exchange, options, countStatus, resetIdleTimer)
   })
   return (socket) => {
-    const key = peerKey(socket)
-    const timer = setTimeout(() => socket.destroy(), idleMs)
-    idleTimers.set(key, timer)
+    const nodeSocket = nodeSocketOf(socket)
+    const connection = track(nodeSocket)
+    const timer = setTimeout(connection.destroy, idleMs)
+    idleTimers.set(connection, timer)
     socket.on('close', () => {
       clearTimeout(timer)
-      idleTimers.delete(key)
+      idleTimers.delete(connection)
     })
-    server.emit('connection', nodeSocketOf(socket))
+    server.emit('connection', nodeSocket)
   }
 }
 
 /** Creates an HTTP server that does not listen itself. The caller passes it connections by emitting `connection`. */
-function createDohServer(
-  { tls }: StreamListenerOptions,
-  idleMs: number,
-  maxStreams: number,
-  onRequest: (request: Request, response: Response) => void,
-): EventEmitter {
-  if (tls === undefined) return createServer(onRequest)
+function createDohServer({ tls }: StreamListenerOptions, idleMs: number, maxStreams: number): EventEmitter {
+  if (tls === undefined) return createServer()
   const options = { ...serverTlsOptions(tls, idleMs), allowHTTP1: true, settings: { maxConcurrentStreams: maxStreams } }
-  const server = createSecureServer(options, onRequest)
+  const server = createSecureServer(options)
   // Write the TLS session secrets to the `keylog` file, if the `tls` plugin names one.
   enableTlsKeyLog(tls, server)
   // The handshake enforces only `client_auth require_and_verify`. Check the other modes before HTTP is served.
@@ -81,19 +85,15 @@ function createDohServer(
   return server
 }
 
-/** Identifies a connection by its client, because a request's socket may be a wrapper of the accepted socket. */
-function peerKey({ remoteAddress, remotePort }: Pick<Socket, 'remoteAddress' | 'remotePort'>): string {
-  return `${normalizeAddress(remoteAddress ?? '')} ${remotePort}`
-}
-
 async function answerRequest(
-  request: Request,
-  response: Response,
+  exchange: HttpExchange,
   options: StreamListenerOptions,
   countStatus: (status: number) => void,
   resetIdleTimer: () => void,
 ): Promise<void> {
+  const { request, response } = exchange
   const write = (status: number, headers: { readonly [name: string]: string | number }, body: string | Uint8Array) => {
+    if (!exchange.isOpen) return
     countStatus(status)
     // Both response types have these methods, but TypeScript cannot unify their overloads.
     const httpResponse = response as ServerResponse
@@ -102,10 +102,11 @@ async function answerRequest(
   const sendError = (status: number, text: string): void =>
     write(status, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' }, `${text}\n`)
   // Only the path and query are used, so the base URL is a placeholder.
-  const url = new URL(request.url ?? '/', 'https://localhost')
-  if (url.pathname !== '/dns-query') return sendError(404, '')
-  const message = await readMessage(request, url, options)
+  const url = URL.parse(request.url ?? '/', 'https://localhost')
+  if (url?.pathname !== '/dns-query') return sendError(404, '')
+  const message = await readMessage(exchange, url)
   if (message === undefined) return sendError(400, 'invalid request')
+  if (!exchange.isOpen) return
   resetIdleTimer()
   const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = request.socket
   const client = { address: normalizeAddress(remoteAddress), port: remotePort }
@@ -113,7 +114,8 @@ async function answerRequest(
   let reply: Uint8Array | undefined
   // An HTTP response carries one DNS message, so further messages of a zone transfer are dropped.
   const keepFirst = (bytes: Uint8Array): void => {
-    reply ??= Buffer.from(bytes)
+    // The copy is outside Node's buffer pool, where an unsent reply would keep a whole slab.
+    if (reply === undefined && exchange.reserve(bytes.length)) reply = new Uint8Array(bytes)
   }
   // The connection may have outlived a reload, so prefer the handler of the current configuration.
   const queryHandler = options.queryHandlerAt(local) ?? options.fallbackQueryHandler
@@ -130,37 +132,15 @@ async function answerRequest(
 }
 
 /** Returns the DNS message of a request, or `undefined` if it is missing, too large or malformed. */
-async function readMessage(
-  request: Request,
-  url: URL,
-  options: StreamListenerOptions,
-): Promise<Uint8Array | undefined> {
-  const bytes = await readBytes(request, url, options)
+async function readMessage(exchange: HttpExchange, url: URL): Promise<Uint8Array | undefined> {
+  const bytes = await readBytes(exchange, url)
   return bytes === undefined || decodeMessage(bytes) === undefined ? undefined : bytes
 }
 
-async function readBytes(request: Request, url: URL, options: StreamListenerOptions): Promise<Uint8Array | undefined> {
+async function readBytes({ request, body }: HttpExchange, url: URL): Promise<Uint8Array | undefined> {
   if (request.method === 'GET') {
     const texts = url.searchParams.getAll('dns')
     return texts.length === 1 ? Buffer.from(texts[0] ?? '', 'base64url') : undefined
   }
-  if (request.method !== 'POST' || request.headers['content-type'] !== contentType) return undefined
-  const chunks: Buffer[] = []
-  let length = 0
-  try {
-    for await (const chunk of request as AsyncIterable<Buffer>) {
-      if (length + chunk.length > maxMessageBytes) return undefined
-      // `bufferBudget` limits the memory that all connections together may buffer. If it is used up, count the dropped
-      // connection in the metrics (`onBudgetExceeded`), and throw so that `createHttpsAcceptor` closes it.
-      if (!options.bufferBudget.take(chunk.length)) {
-        options.onBudgetExceeded()
-        throw new Error('no memory for the request body')
-      }
-      length += chunk.length
-      chunks.push(chunk)
-    }
-    return Buffer.concat(chunks)
-  } finally {
-    options.bufferBudget.release(length)
-  }
+  return request.method === 'POST' && request.headers['content-type'] === contentType ? body : undefined
 }
