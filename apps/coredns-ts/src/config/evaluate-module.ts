@@ -3,12 +3,15 @@
 // only module syntax is `export default` is therefore compiled as a function body, which is garbage-collected once its
 // plugins are unused. Any other module falls back to `import()`.
 
-import { realpathSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { compileFunction, runInNewContext } from 'node:vm'
-import { isTypeScriptFile, withoutExperimentalWarning } from '@kubewire/daemon-kit/internal'
+import {
+  importDefault,
+  isTypeScriptFile,
+  withLoadDeadline,
+  withoutExperimentalWarning,
+} from '@kubewire/daemon-kit/internal'
 
 /** A module that is loading or has loaded. */
 export interface EvaluatedModule {
@@ -35,15 +38,11 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
     const body = compileBody(file, isTypeScriptFile(file) ? stripTypes(text) : text, timers)
     if (body === undefined) return importDefault(file, hash)
     const exported: { default?: unknown } = {}
-    // `runInNewContext` is used for its timeout, which interrupts a synchronous infinite loop. The timer below cannot.
+    // `runInNewContext` is used for its timeout, which interrupts a synchronous infinite loop. A timer cannot.
     await runInNewContext('body(exported)', { body, exported }, { timeout: deadlineMs })
     return exported.default
   }
-  let deadline: NodeJS.Timeout | undefined
-  const timedOut = new Promise<never>((_resolve, reject) => {
-    deadline = setTimeout(() => reject(new Error(`it did not finish loading within ${deadlineMs / 1000}s`)), deadlineMs)
-  })
-  return { defaultExport: Promise.race([run(), timedOut]).finally(() => clearTimeout(deadline)), close }
+  return { defaultExport: withLoadDeadline(run, deadlineMs), close }
 }
 
 /** Replaces types with spaces, so that positions stay. Returns an empty string for an error, which `import()` reports. */
@@ -76,14 +75,6 @@ function compileBody(file: string, text: string, timers: Timers): CompiledModule
     // Static imports and named exports are syntax errors in a function body, so they end up here too.
     return undefined
   }
-}
-
-async function importDefault(file: string, hash: string): Promise<unknown> {
-  // Node caches modules and symlink targets by URL, and the kubelet updates a ConfigMap volume by swapping a symlink.
-  // The real path and the hash give each version its own URL.
-  const url = pathToFileURL(realpathSync(file))
-  url.searchParams.set('hash', hash)
-  return ((await import(url.href)) as { readonly default?: unknown }).default
 }
 
 /**

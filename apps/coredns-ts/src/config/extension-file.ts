@@ -4,7 +4,7 @@
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { describeImportError } from '@kubewire/daemon-kit/internal'
+import { describeImportError, loadDeadlineMs } from '@kubewire/daemon-kit/internal'
 import { createPlugins, type PluginDefinition } from '@kubewire/dns-core'
 import { type EvaluatedModule, evaluateModule } from './evaluate-module.ts'
 
@@ -35,7 +35,7 @@ export function readExtensionHash(file: string): string {
  * Loads the plugins of `file`, or none if `file` is an empty string. Rejects with a message that names the file if the
  * module is invalid, or takes longer than `deadlineMs` to load.
  */
-export async function loadExtension(file: string, deadlineMs = 10_000): Promise<LoadedExtension> {
+export async function loadExtension(file: string, deadlineMs: number = loadDeadlineMs): Promise<LoadedExtension> {
   let close = (): void => {}
   if (file === '') return { plugins: [], hash: '', close }
   try {

@@ -21,6 +21,11 @@ describe('loadExtension', () => {
     expect(await loadExtension(file, 2)).toEqual({ families: [], file })
   })
 
+  it('rejects a module that has not finished loading at the deadline', async () => {
+    const file = fileWith('hangs.mjs', 'await new Promise(() => {})\nexport default () => ({})')
+    await expect(loadExtension(file, 1, 1)).rejects.toThrow('did not finish loading')
+  })
+
   it.each([
     { name: 'does not parse', text: 'export default {' },
     { name: 'throws while it is loaded', text: 'throw new Error("no")' },

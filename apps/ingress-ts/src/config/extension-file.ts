@@ -1,23 +1,19 @@
 // Loads the extension, and reloads it when its file changes. The extension is the administrator's ES module, named by
 // the `--extension` flag, which can add annotations and edit nginx.conf.
 
-import { realpathSync } from 'node:fs'
-import { pathToFileURL } from 'node:url'
 import { type Log, watchFile } from '@kubewire/daemon-kit'
+import { importDefault, withLoadDeadline } from '@kubewire/daemon-kit/internal'
 import { createExtension } from '@kubewire/nginx-gen'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
 
 /**
  * Imports an extension. `version` must differ for each load of the file, because Node caches modules by URL.
  *
- * @throws Error if the module does not load, or its default export is not a valid extension
+ * @throws Error if the module does not load within the deadline, or its default export is not a valid extension
  */
-export async function loadExtension(file: string, version: number): Promise<NamedExtension> {
-  // Node also caches symlink targets, and the kubelet updates a ConfigMap volume by swapping a symlink.
-  const url = pathToFileURL(realpathSync(file))
-  url.searchParams.set('version', String(version))
-  const module = (await import(url.href)) as { readonly default?: unknown }
-  return { ...createExtension(module.default), file }
+export async function loadExtension(file: string, version: number, deadlineMs?: number): Promise<NamedExtension> {
+  const defaultExport = await withLoadDeadline(() => importDefault(file, String(version)), deadlineMs)
+  return { ...createExtension(defaultExport), file }
 }
 
 /**

@@ -2,10 +2,9 @@
 // in-process DNS server that needs no network. The server answers from a snapshot: the Kubernetes objects that the
 // command read from manifests or from a cluster.
 
-import { pathToFileURL } from 'node:url'
 import { type Corefile, type Input, InputError } from '@kubewire/analysis'
 import { type ClusterDns, createClusterDns, resolveCluster } from '@kubewire/analysis/internal'
-import { describeImportError } from '@kubewire/daemon-kit/internal'
+import { describeImportError, importDefault, withLoadDeadline } from '@kubewire/daemon-kit/internal'
 import { createPlugins } from '@kubewire/dns-core'
 import type { Output } from '../output/output.ts'
 import { readFileOrStdin } from './read-text.ts'
@@ -59,8 +58,7 @@ export async function readCorefileWithPlugins(input: Input, values: DnsFlagValue
 export async function loadPlugins({ extension }: Pick<DnsFlagValues, 'extension'>): Promise<Corefile['plugins']> {
   if (extension === '') return undefined
   try {
-    const module = (await import(pathToFileURL(extension).href)) as { readonly default?: unknown }
-    return createPlugins(module.default)
+    return createPlugins(await withLoadDeadline(() => importDefault(extension, /* version */ '')))
   } catch (cause) {
     throw new InputError(`failed to load the extension ${extension}: ${await describeImportError(extension, cause)}`)
   }
