@@ -1,6 +1,6 @@
 // Tests custom plugins through the public entry point.
 
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import {
   createDnsServer,
   createPlugins,
@@ -56,6 +56,8 @@ const broken = () => {
 
 it.each([
   [{ plugins: own(broken) }, 'plugin/own: broken'],
+  [{ plugins: own(() => {}) }, 'plugin/own: expected handle to return'],
+  [{ plugins: own(() => ({ kind: 'block' })) }, 'plugin/own: expected handle to return'],
   [{ plugins: own(async () => {}) }, 'plugin/own: expected handle to return'],
   [{ plugins: own(() => kit.addressRecord(name, 1, 'nope')) }, 'expected an IP address'],
   [{ plugins: own(broken, { configure: broken }) }, 'plugin/own: broken'],
@@ -68,6 +70,62 @@ it.each([
   [{ type: 'AA' }, 'expected a record type'],
 ])('throws a descriptive error for invalid plugin or input %#', async (options, message) => {
   await expect(queryDns({ corefile: corefile(), manifests, name, ...options })).rejects.toThrow(message)
+})
+
+const rejects = async () => broken()
+
+it.each([
+  ['configure', { configure: rejects }],
+  ['create', { create: rejects }],
+  ['watch', { watch: rejects }],
+  ['kubeconfig', { kubeconfig: rejects }],
+])('rejects a plugin whose %s is async, and handles the rejection', async (member, more) => {
+  const plugins = own(() => kit.next, more)
+  await expect(queryDns({ corefile: corefile(), manifests, name, plugins })).rejects.toThrow(
+    `${member} returns a promise`,
+  )
+})
+
+it.each([[rejects], [() => [rejects()]]])('rejects an async default export, and handles the rejection', (extension) => {
+  expect(() => createPlugins(extension)).toThrow('returns a promise')
+})
+
+it('accepts a promise inside the configuration, which handle awaits', async () => {
+  const create = (config) => ({ handle: async () => kit.fail(await config.code) })
+  const plugins = own(undefined, { configure: () => ({ code: Promise.resolve(kit.rcode.REFUSED) }), create })
+  expect((await queryDns({ corefile: corefile(), manifests, name, plugins })).rcode).toBe('REFUSED')
+})
+
+describe('a plugin that blocks the names of Services', () => {
+  const keysOf = ({ metadata }) => [metadata.name]
+  const query = (keys, apply) => {
+    const create = (_config, { cluster }) => {
+      const named = cluster.index('Service', keys)
+      return { handle: () => (named('tea').length > 0 ? kit.fail(kit.rcode.REFUSED) : kit.next) }
+    }
+    const plugins = own(undefined, { watch: [{ kind: 'Service', trim: { id: 'own', apply } }], create })
+    return queryDns({ corefile: corefile(), manifests, name, plugins })
+  }
+
+  it('refuses them', async () => {
+    expect((await query(keysOf, (object) => object)).rcode).toBe('REFUSED')
+  })
+
+  it.each([
+    ['keysOf', async (object) => keysOf(object), (object) => object],
+    ['keysOf', rejects, (object) => object],
+    ['trim.apply', keysOf, async (object) => object],
+    ['trim.apply', keysOf, rejects],
+  ])('fails the query if its %s is async', async (member, keys, apply) => {
+    await expect(query(keys, apply)).rejects.toThrow(`${member} returns a promise`)
+  })
+})
+
+it.each(['ignores', 'treatsAlike', 'isReady', 'close'])('still calls handle if %s is async', async (member) => {
+  for (const method of [async () => true, rejects]) {
+    const plugins = own(undefined, { create: () => ({ handle: () => kit.fail(kit.rcode.REFUSED), [member]: method }) })
+    expect((await queryDns({ corefile: corefile(), manifests, name, plugins })).rcode).toBe('REFUSED')
+  }
 })
 
 it.each([[{}], [() => undefined], [() => ({ name: 'own' })]])('rejects the default export %o', (extension) => {

@@ -1,7 +1,7 @@
 // The public API for custom plugins. `definePlugin` adapts a `PluginSpec` to the larger interface of the built-in
 // plugins, and turns the plugin's exceptions into errors that name it. The built-in `k8s_gateway` uses this API too.
 
-import { messageOf } from '@kubewire/kube-model/internal'
+import { expectSynchronous, messageOf } from '@kubewire/kube-model/internal'
 import { anyArguments } from '../chain/arity.ts'
 import type { Context, Plugin } from '../chain/plugin.ts'
 import type { Arity, ConfigureInput, PluginDefinition, PropertySpec } from '../chain/plugin-definition.ts'
@@ -109,9 +109,10 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
     properties: properties && Object.fromEntries(propertySpecs),
     configure(input) {
       try {
-        const config = spec.configure?.(input) as C
-        // Called only to validate `watch`, so that a mistake in it is reported as a Corefile problem.
+        const config = expectSynchronous(spec.configure?.(input), 'configure') as C
+        // Called only to validate these members, so that a mistake in them is reported as a Corefile problem.
         watchedResources(spec, config)
+        expectSynchronous(spec.kubeconfig?.(config), 'kubeconfig')
         return config
       } catch (cause) {
         input.failPlain(messageOf(cause))
@@ -134,7 +135,7 @@ function watchedResources<C>(spec: PluginSpec<C>, config: C): readonly WatchedRe
 }
 
 function watchOption<C>({ watch = [] }: PluginSpec<C>, config: C): readonly PluginWatch[] {
-  return typeof watch === 'function' ? watch(config) : watch
+  return typeof watch === 'function' ? expectSynchronous(watch(config), 'watch') : watch
 }
 
 /** Creates the plugin for one server block, with its own timers and watches. An exception becomes its `startError`. */
@@ -161,7 +162,7 @@ function startPlugin<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: Blo
   }
   try {
     const pluginPorts = { ...ports, schedule: timers.schedule, cluster: reader.cluster }
-    plugin = guardHandler(name, spec.create(config, pluginPorts, block), ports)
+    plugin = guardHandler(name, expectSynchronous(spec.create(config, pluginPorts, block), 'create'), ports)
     reader.start((resource, sink) => {
       if (ports.watchObjects === undefined) throw new Error('this server cannot watch objects for plugins')
       return ports.watchObjects(resource, sink, { name, block })

@@ -9,6 +9,7 @@
 // `when`.
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
+import { expectSynchronous } from '@kubewire/kube-model/internal'
 import type { ClusterInputs } from '../chain/plugin.ts'
 import type { ObjectSink } from '../chain/ports.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
@@ -61,6 +62,8 @@ interface ObjectIndex {
   readonly objectsByKey: Map<string, Map<string, KubeObject>>
   /** Whether the plugin has queried this index. If so, a change to an indexed object may affect its answers. */
   wasRead: boolean
+  /** Set once `keysOf` has returned a promise. Reading then throws it, because a block list would look empty. */
+  error?: unknown
 }
 
 /**
@@ -152,6 +155,7 @@ export function createClusterReader(
         store.indexes.push(index)
         return (key: string) => {
           beginRead(store, index)
+          if (index.error !== undefined) throw index.error
           return [...(index.objectsByKey.get(key)?.values() ?? [])] as T[]
         }
       },
@@ -175,7 +179,7 @@ function isNeededBy(
   report: (cause: unknown) => void,
 ): boolean {
   try {
-    return object !== undefined && resource.onlyFor?.when(object) === true
+    return object !== undefined && expectSynchronous(resource.onlyFor?.when(object), 'onlyFor.when') === true
   } catch (cause) {
     report(cause)
     return false
@@ -199,6 +203,7 @@ function updateIndex(
   try {
     // A plugin in plain JavaScript may return a single key, or nothing.
     const keys = [index.keysOf(object) ?? []].flat()
+    failIfAsynchronous(index, keys)
     if (keys.length > 0) keysByObject.set(id, keys)
     for (const key of keys) {
       const objects = objectsByKey.get(key) ?? new Map()
@@ -208,7 +213,16 @@ function updateIndex(
   } catch (cause) {
     report(cause)
   }
-  return wasIndexed || keysByObject.has(id)
+  return wasIndexed || keysByObject.has(id) || index.error !== undefined
+}
+
+function failIfAsynchronous(index: ObjectIndex, keys: readonly string[]): void {
+  try {
+    expectSynchronous(keys, 'keysOf', keys)
+  } catch (error) {
+    index.error = error
+    throw error
+  }
 }
 
 /** Freezes an object recursively, because plugins share the objects, even across reloads of the Corefile. */

@@ -3,6 +3,7 @@
 
 import { parseSelector, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
+import { expectSynchronous } from '@kubewire/kube-model/internal'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /**
@@ -90,7 +91,13 @@ function resourceOf(watch: PluginWatch): WatchedResource {
   if (labelSelector !== '' && parseSelector(labelSelector) === undefined)
     throw new Error(`expected a label selector, got ${JSON.stringify(labelSelector)}`)
   if (namespace !== '' && clusterScoped.includes(kind)) throw new Error(`a ${kind} has no namespace`)
-  const scope = { kind, namespace, labelSelector, ...(trim && { trim }), ...(onlyFor && { onlyFor }) }
+  const scope = {
+    kind,
+    namespace,
+    labelSelector,
+    ...(trim && { trim: synchronousTrim(trim) }),
+    ...(onlyFor && { onlyFor }),
+  }
   if (apiVersion !== undefined && plural !== undefined) {
     // Reversed because the group is optional: `v1` has only a version.
     const [version = '', group = ''] = apiVersion.split('/').reverse()
@@ -104,4 +111,13 @@ function resourceOf(watch: PluginWatch): WatchedResource {
   // API paths use the plural in lower case: `configMaps` becomes `configmaps`.
   const collectionName = collectionNameOf({ kind, group }) ?? ''
   return { ...scope, group, versions: ['v1', ...(olderVersions[kind] ?? [])], plural: collectionName.toLowerCase() }
+}
+
+type Trim = NonNullable<WatchedResource['trim']>
+
+/** An object is skipped if `apply` throws, so an `async` function, which fails for all of them, is rejected at once. */
+function synchronousTrim(trim: Trim): Trim {
+  if (trim.apply?.constructor.name === 'AsyncFunction')
+    throw new Error('trim.apply returns a promise, but must be synchronous')
+  return { id: trim.id, apply: (object) => expectSynchronous(trim.apply(object), 'trim.apply') }
 }

@@ -1,6 +1,7 @@
 // Turns the default export of an extension file (a JavaScript module with custom plugins) into plugin definitions. The
 // daemon and the CLI call it after importing the file.
 
+import { expectSynchronous } from '@kubewire/kube-model/internal'
 import type { PluginDefinition } from '../chain/plugin-definition.ts'
 import { pluginKit } from '../extension/plugin-kit.ts'
 import { orderPlugins } from './order-plugins.ts'
@@ -19,10 +20,11 @@ export function createPlugins(extension: unknown): readonly PluginDefinition<unk
   }
   const result: unknown = extension(pluginKit)
   const plugins = [result].flat() as PluginDefinition<unknown>[]
+  expectSynchronous(result, 'the default export', plugins)
   // A result of `definePlugin` is recognized by two members: `before`, the name of the plugin that it precedes in the
   // plugin chain, and `configure`, which parses its Corefile directive.
   if (!plugins.every((plugin) => typeof plugin?.before === 'string' && typeof plugin.configure === 'function')) {
-    const found = describeResult(result)
+    const found = result === undefined ? 'nothing' : 'another value'
     throw new Error(
       `expected the default export to return the result of definePlugin, or a list of them, but it returns ${found}; write: ${example}`,
     )
@@ -30,9 +32,4 @@ export function createPlugins(extension: unknown): readonly PluginDefinition<unk
   // Called only for its validation: it throws if a name is already used, or `before` names an unknown plugin.
   orderPlugins(plugins)
   return plugins
-}
-
-function describeResult(result: unknown): string {
-  if (result instanceof Promise) return 'a promise'
-  return result === undefined ? 'nothing' : 'another value'
 }
