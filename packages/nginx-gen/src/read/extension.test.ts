@@ -10,6 +10,9 @@ import { defineFamily } from './model/annotation.ts'
 const named = (name: string) =>
   defineFamily({ name, annotations: [], resolve: () => undefined }) as ReturnType<typeof defineFamily>
 
+const withFamily = (more) => () => ({ families: [{ ...named('team'), ...more }] })
+const withAnnotation = (more) => withFamily({ annotations: [{ names: ['team'], ...more }] })
+
 describe('An extension', () => {
   it.each([
     { name: 'that is not a function', made: {}, error: 'expected a function of the kit' },
@@ -31,7 +34,32 @@ describe('An extension', () => {
       made: () => ({ families: [named('team'), named('team')] }),
       error: 'team exists already',
     },
+    { name: 'that is async', made: () => Promise.reject(new Error('no list')), error: 'returns a promise' },
+    { name: 'with an async family', made: () => ({ families: [Promise.reject(1)] }), error: 'returns a promise' },
+    { name: 'that returns a list', made: () => [named('team')], error: 'expected an object' },
+    { name: 'that returns a family', made: () => named('team'), error: 'unknown member annotations' },
+    { name: 'with a misspelt transform', made: () => ({ transfrom() {} }), error: 'unknown member transfrom' },
+    { name: 'with a misspelt render', made: withFamily({ rendre() {} }), error: 'unknown member rendre' },
+    { name: 'with a misspelt protective', made: withAnnotation({ protected: true }), error: 'member protected' },
+    { name: 'with an unknown risk', made: withAnnotation({ risk: 'critical' }), error: 'expected one of Low' },
+    { name: 'with a prefixed name', made: withAnnotation({ names: ['example.org/a'] }), error: 'without a prefix' },
+    { name: 'with no annotation name', made: withAnnotation({ names: [] }), error: 'without a prefix' },
   ])('$name is rejected', ({ made, error }) => expect(() => createExtension(made)).toThrow(error))
+
+  it('may have members of its own that are text', () => {
+    const made = () => ({ ...withAnnotation({ risk: 'Critical', owner: 'tea' })(), version: '1.0' })
+    expect(createExtension(made).families).toHaveLength(1)
+  })
+
+  it('may be an instance of a class, whose transform survives a copy', () => {
+    class Own {
+      nodes = []
+      transform() {
+        return this.nodes
+      }
+    }
+    expect({ ...createExtension(() => new Own()) }.transform()).toEqual([])
+  })
 
   it('adds an annotation whose value is escaped in nginx.conf', () => {
     const { families = [] } = createExtension(

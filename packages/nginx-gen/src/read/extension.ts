@@ -3,6 +3,7 @@
 // and transform the syntax tree of nginx.conf. Its default export is a function that receives an `ExtensionKit`, so
 // that the module needs no imports, and returns an `Extension`.
 
+import { expectSynchronous } from '@kubewire/kube-model/internal'
 import {
   block,
   type ConfigTree,
@@ -31,6 +32,7 @@ import {
   url,
 } from '../language/values/values.ts'
 import { families } from './annotations/registry.ts'
+import { checkFamily, checkMembers } from './check-extension.ts'
 import type { Family } from './model/annotation.ts'
 import { defineAnnotation, defineFamily, featureOf } from './model/annotation.ts'
 import type { Model } from './model/model.ts'
@@ -131,25 +133,31 @@ const extensionKit: ExtensionKit = {
  */
 export function createExtension(defaultExport: unknown): Extension {
   if (typeof defaultExport !== 'function') throw new Error('expected a function of the kit as the default export')
-  const extension: unknown = defaultExport(extensionKit)
-  if (typeof extension !== 'object' || extension === null) throw new Error('expected an object from the default export')
+  const extension: unknown = expectSynchronous(defaultExport(extensionKit), 'the default export')
+  if (typeof extension !== 'object' || extension === null || Array.isArray(extension))
+    throw new Error('expected an object such as { families, transform } from the default export')
   const { families: addedFamilies = [], transform } = extension as {
     readonly families?: unknown
     readonly transform?: unknown
   }
+  expectSynchronous(extension, 'the default export', [addedFamilies, transform].flat())
+  checkMembers(extension, { families: true, transform: true }, 'the extension')
   if (!Array.isArray(addedFamilies)) throw new Error('expected a list of families')
   if (transform !== undefined && typeof transform !== 'function') throw new Error('expected a function as transform')
   // Starts with the names of the built-in families and their annotations.
   const usedNames = new Set(families.flatMap(familyAndAnnotationNames))
   for (const family of addedFamilies as readonly Family<unknown>[]) {
-    if (typeof family?.name !== 'string' || !Array.isArray(family.annotations) || typeof family.resolve !== 'function')
-      throw new Error('expected families with name, annotations and resolve')
+    checkFamily(family)
     const names = familyAndAnnotationNames(family)
     for (const name of names)
       if (usedNames.has(name)) throw new Error(`the family or annotation ${name} exists already`)
     for (const name of names) usedNames.add(name)
   }
-  return extension as Extension
+  // A copy of an instance of a class would lose its methods and getters.
+  return {
+    ...('families' in extension && { families: addedFamilies }),
+    ...(transform && { transform: transform.bind(extension) }),
+  }
 }
 
 /** Returns the names that a family occupies: its own, and those of its annotations. */

@@ -5,10 +5,13 @@ import { type PlainNode, plainTree } from '../../language/syntax/plain.ts'
 import { isAddedSetting, yieldsToExtension } from '../../read/annotations/added-settings.ts'
 import type { Extension } from '../../read/extension.ts'
 import type { Model } from '../../read/model/model.ts'
+import { checkTransformed } from './check-output.ts'
 
 export function applyTransform(extension: Extension | undefined, tree: ConfigTree, model: Model): ConfigTree {
   if (extension?.transform === undefined) return tree
-  return (extension.transform(tree, model) ?? tree).map((node) => withoutReplaced(node, []))
+  const transformed = extension.transform(tree, model) ?? tree
+  checkTransformed(transformed)
+  return transformed.map((node) => withoutReplaced(node, []))
 }
 
 function withoutReplaced(node: ConfigNode, enclosing: readonly PlainNode[]): ConfigNode {

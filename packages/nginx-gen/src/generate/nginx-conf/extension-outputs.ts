@@ -5,6 +5,7 @@ import { featureOf, type RenderContext } from '../../read/model/annotation.ts'
 import type { ExtendedOptions } from '../../read/model/extended-options.ts'
 import { describeExtensionError, ExtensionRenderError } from '../../read/model/extension-error.ts'
 import type { PlacedOutput } from '../../read/model/placed-output.ts'
+import { checkOutputs } from './check-output.ts'
 import { renderHeaders } from './request-headers.ts'
 
 /** @throws ExtensionRenderError if a family throws for a location of an Ingress */
@@ -13,7 +14,8 @@ export function renderExtension(context: RenderContext, options: ExtendedOptions
   return options.extraFamilies.flatMap((family) => {
     try {
       const outputs = [family.render?.(featureOf(features, family), context) ?? []].flat()
-      // A malformed argument, such as `literal(undefined)`, would throw only when all of nginx.conf is printed.
+      checkOutputs(outputs, `render of the family ${family.name}`)
+      // An argument that cannot be printed, such as `literal(1)`, would throw only when all of nginx.conf is printed.
       for (const output of outputs) {
         if (output.kind === 'request-header') printConfig(renderHeaders([output], context.setHeader))
         else if ('nodes' in output) printConfig(output.nodes)

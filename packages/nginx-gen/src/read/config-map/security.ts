@@ -20,6 +20,9 @@ import { commaSeparatedList, textOrRegex } from './values.ts'
  */
 export type RiskLevel = 'Low' | 'Medium' | 'High' | 'Critical'
 
+/** In ascending order. */
+export const riskLevels: readonly RiskLevel[] = ['Low', 'Medium', 'High', 'Critical']
+
 export interface SecuritySettings {
   readonly 'allow-snippet-annotations': boolean
   readonly 'allow-cross-namespace-resources': boolean
@@ -61,7 +64,7 @@ export const securitySettings: SettingTable<SecuritySettings> = {
   ),
   'annotations-risk-level': {
     access: 'not-simulated',
-    value: oneOf<RiskLevel>(['Low', 'Medium', 'High', 'Critical'], { ignoreCase: true }),
+    value: oneOf(riskLevels, { ignoreCase: true }),
     fallback: 'High',
     summary: 'highest risk of an annotation that is accepted',
     // COMPAT: an unknown value means the lowest level (ingress-nginx config.go StringRiskToRisk).

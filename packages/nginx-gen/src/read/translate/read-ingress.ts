@@ -131,9 +131,13 @@ function resolveExtensionFamily(
   }
 }
 
-/** JSON would omit `undefined` values, so they are replaced to keep the text unambiguous as a cache key. */
+/** Replaces the values that JSON would omit or print as `{}`, to keep the text unambiguous as a cache key. */
 function serializeValues(values: FamilyValues): string {
-  return JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
+  return JSON.stringify(values, (_, value: unknown) => {
+    if (typeof value !== 'object') return value === undefined ? '\0' : value
+    if (value instanceof Map || value instanceof Set) return ['\0', ...value]
+    return value instanceof RegExp ? `\0${value}` : value
+  })
 }
 
 /** Returns `defaultFeatures` overridden by `values`, as the same object for the same `valuesJson`. */

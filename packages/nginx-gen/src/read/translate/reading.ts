@@ -16,10 +16,11 @@ import { usesGlobalAuth } from '../annotations/external-auth.ts'
 import { exceededLimit } from '../annotations/limits.ts'
 import { annotations as builtInAnnotations, families } from '../annotations/registry.ts'
 import { retiredAnnotations } from '../annotations/retired.ts'
-import type { RiskLevel } from '../config-map/security.ts'
+import { type RiskLevel, riskLevels } from '../config-map/security.ts'
 import { resourceLimits } from '../flags/budgets.ts'
 import type { Annotation, AnnotationFault, AnnotationReader, Family, ResolveContext } from '../model/annotation.ts'
 import type { ConfigFile } from '../model/tls.ts'
+import { resolveChecked } from './checked-resolve.ts'
 import { closedMarkerOf, hostProtectionOf } from './closed-version.ts'
 import type { ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
@@ -27,6 +28,7 @@ import { whyIngressTooLarge } from './expanded-size.ts'
 /** All annotation families, with indexes by annotation name that include aliases. */
 interface FamilyIndex {
   readonly all: readonly Family<unknown>[]
+  readonly ofExtension: ReadonlySet<Family<unknown>>
   readonly familyByName: ReadonlyMap<string, Family<unknown>>
   readonly annotationByName: ReadonlyMap<string, Annotation<unknown>>
 }
@@ -38,6 +40,7 @@ const indexFamilies = memoizeByIdentity((extraFamilies: readonly Family<unknown>
   )
   return {
     all,
+    ofExtension: new Set(extraFamilies),
     familyByName: new Map(named.map(({ name, family }) => [name, family])),
     annotationByName: new Map(named.map(({ name, annotation }) => [name, annotation])),
   }
@@ -167,7 +170,8 @@ export class IngressAnnotationParser {
   }
 
   resolve<V>(family: Family<V>): V {
-    return family.resolve(this.parseAnnotation, this.context)
+    if (!this.#familyIndex.ofExtension.has(family)) return family.resolve(this.parseAnnotation, this.context)
+    return resolveChecked(family, this.parseAnnotation, this.context, this.#familyIndex.annotationByName)
   }
 
   /** Rejects the Ingress because `family`, which belongs to an extension, has thrown for its annotations. */
@@ -355,5 +359,5 @@ export function namespaceOf(ingress: Ingress | undefined): string {
 }
 
 function riskRank(level: RiskLevel): number {
-  return ['Low', 'Medium', 'High', 'Critical'].indexOf(level)
+  return riskLevels.indexOf(level)
 }
