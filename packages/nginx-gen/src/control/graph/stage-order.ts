@@ -12,7 +12,7 @@ export const stageOrder = [
   'gateway-parents', // all listeners that routes may attach to
   'routes', // one route, resolved against its parents and backends
   'ingresses', // one Ingress: whether to serve its current version, its last valid one, or 503 on its paths
-  'extension-errors', // whether the Ingresses for which an extension throws can be rejected without harm to others
+  'extension-errors', // whether a new version of the extension breaks so much that the previous one must stay
   'ownership', // which namespace owns each host name
   'block-budget', // one namespace: which of its Ingresses exceed the limit on server blocks
   'allowed-ingresses', // one Ingress, without the host names that it may not use

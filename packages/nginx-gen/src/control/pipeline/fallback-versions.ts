@@ -16,7 +16,7 @@ import {
   removesBypass,
   reroutesPastNewCheck,
 } from '../../read/translate/closed-update.ts'
-import { buildClosedVersionIfProtected, closedMarkerOf } from '../../read/translate/closed-version.ts'
+import { buildClosedVersionIfProtected, closedHostStatus, closedMarkerOf } from '../../read/translate/closed-version.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { addsAccessCheck } from '../access/host-changes.ts'
 import { errorRefersTo } from '../quarantine/match-error.ts'
@@ -144,10 +144,14 @@ export function describeFallback(inCluster: Ingress, served: Ingress, context: R
 
 function describeClosed(closedVersion: Ingress): string {
   const { hostProtection, versions } = closedMarkerOf(closedVersion) ?? {}
-  if (hostProtection === undefined) return 'its paths answer 503'
-  const hosts = [...(versions?.currentHosts ?? new Set(closedVersion.spec?.rules?.map(({ host }) => host || '_')))]
+  const closesLastGoodHosts = versions?.closesLastGoodHosts === true
+  if (hostProtection === undefined && !closesLastGoodHosts) return 'its paths answer 503'
+  const currentHosts = versions?.currentHosts ?? closedVersion.spec?.rules?.map(({ host }) => host || '_') ?? []
+  const hosts = [
+    ...new Set([...(hostProtection ? currentHosts : []), ...(closesLastGoodHosts ? versions.lastGoodHosts : [])]),
+  ]
   const names = hosts.slice(0, 3).map((host) => (host === '_' ? 'the default server' : host))
   const list = hosts.length > 3 ? `${names.join(', ')} and ${hosts.length - 3} more` : names.join(', ')
-  const status = hostProtection === 'server-snippet' ? 503 : 403
+  const status = closedHostStatus(hostProtection ?? 'extension')
   return `its hosts (${list}) answer ${status}, also on the paths of other Ingresses`
 }

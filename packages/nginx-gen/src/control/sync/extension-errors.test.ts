@@ -1,14 +1,7 @@
 // Tests an extension that throws, from the change of an Ingress to what nginx serves.
 
-import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import {
-  backend,
-  settingsConfigMap,
-  simpleIngress,
-  teaServiceObjects,
-  withDefaultBackend,
-} from '../../fixtures/sync-objects.ts'
+import { backend, settingsConfigMap, simpleIngress, teaServiceObjects } from '../../fixtures/sync-objects.ts'
 import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
 import { createExtension } from '../../read/extension.ts'
 
@@ -128,17 +121,18 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
   const sibling = site('b', undefined, { host: 'a.example.org', path: '/b' })
 
   it.each([
-    { name: 'one Ingress', other: site('b'), protective: false, isApplied: true },
-    { name: 'two', other: site('b', good), protective: false, isApplied: false },
-    { name: 'one that may protect a shared host', other: sibling, protective: true, isApplied: false },
-  ])('applies a ConfigMap that makes it throw for $name: $isApplied', async ({ other, protective, isApplied }) => {
+    { name: 'one Ingress', other: site('b'), protective: false, served: { b: 'wanted' } },
+    { name: 'two', other: site('b', good), protective: false, served: {} },
+    {
+      name: 'a protected one on a shared host',
+      other: sibling,
+      protective: true,
+      served: { a: 'closed', b: 'wanted' },
+    },
+  ])('applies a ConfigMap that makes it throw for $name', async ({ other, protective, served }) => {
     const world = await start(docsExtension(step, { toHost: ofSettings, protective }), [site('a', good), other])
-    const before = structuredClone(world.nginx)
-    await world.put(settingsConfigMap(failing)).run(20)
-    expect([isDeepStrictEqual(world.nginx, before), world.reports.at(-1).kind]).toEqual(
-      isApplied ? [false, 'accepted'] : [true, 'failed'],
-    )
-    if (!isApplied) expect(world.reports.filter(({ kind }) => kind === 'quarantined')).toEqual([])
+    await world.put(settingsConfigMap(failing)).runUntilIdle()
+    expect([versions(world), world.reports.at(-1).kind]).toEqual([served, 'accepted'])
     await world.put(settingsConfigMap({})).runUntilIdle()
     expect(versions(world)).toEqual({ a: 'wanted', b: 'wanted' })
   })
@@ -151,19 +145,6 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     await world.put(site('a', good)).runUntilIdle()
     await world.put(settingsConfigMap({ ...failing, 'keep-alive-requests': '7' })).runUntilIdle()
     expect(versions(world)).toEqual({ a: 'closed', b: 'closed' })
-  })
-
-  it.each([true, false])('resumes updates if it accepts the last good versions again: %s', async (recovers) => {
-    let isBroken = false
-    const toHost = (text) => new URL(isBroken ? bad : text).host
-    const world = await start(docsExtension(step, { toHost }), [site('a', good), site('b', good)])
-    await world.put(site('a', bad), site('b', bad)).runUntilIdle()
-    isBroken = true
-    await world.put(settingsConfigMap(failing)).run(20)
-    isBroken = !recovers
-    world.synchronizer.tick()
-    await world.run(20)
-    expect(world.reports.at(-1).kind).toBe(recovers ? 'accepted' : 'failed')
   })
 
   it('is applied in a Pod that has run without an extension', async () => {
@@ -181,34 +162,6 @@ describe.each(['resolve', 'render'])('an extension that throws in %s', (step) =>
     const world = await start(undefined, [site('a', urls[0]), site('b', urls[1])])
     await install(world, docsExtension(step, { protective }))
     expect(versions(world)).toEqual(served)
-  })
-
-  const hostless = (name, url?) => site(name, url, { host: '', path: '/x' })
-  const ruleless = (name, url?) => withDefaultBackend(site(name, url), [])
-
-  it.each([
-    { name: 'a rule without a host', ingresses: [hostless('a', bad), ruleless('b')], isReady: false },
-    { name: 'a default backend', ingresses: [ruleless('a', bad), hostless('b')], isReady: false },
-    { name: 'another host', ingresses: [site('a', bad), ruleless('b')], isReady: true },
-  ])('starts a shared catch-all server without the protection of $name: $isReady', async ({ ingresses, isReady }) => {
-    const world = new SyncSimulation([...teaServiceObjects, settingsConfigMap({}), ...ingresses])
-    world.pipeline.configure({}, { extension: docsExtension(step, { protective: true, scope: 'ingress' }) })
-    await world.run(20)
-    expect(world.nginx !== undefined).toBe(isReady)
-  })
-
-  it.each([
-    { scope: 'ingress', other: sibling, isReady: false },
-    { scope: 'ingress', other: simpleIngress('b', { canary: 'true' }, { host: 'a.example.org' }), isReady: true },
-    { scope: 'ingress', other: site('b'), isReady: true },
-    { scope: 'location', other: sibling, isReady: true },
-  ])('starts without a protection of the scope $scope: $isReady', async ({ scope, other, isReady }) => {
-    const world = new SyncSimulation([...teaServiceObjects, settingsConfigMap({}), site('a', bad), other])
-    world.pipeline.configure({}, { extension: docsExtension(step, { protective: true, scope }) })
-    await world.run(20)
-    expect(world.nginx !== undefined).toBe(isReady)
-    await world.put(site('a', good)).runUntilIdle()
-    expect(versions(world)).toEqual({ a: 'wanted', b: 'wanted' })
   })
 })
 

@@ -37,7 +37,8 @@ export interface Annotation<T> {
   readonly group: AnnotationGroup
   /**
    * Whether ingress-nginx classifies the annotation as applying to a location or to the whole Ingress. An extension's
-   * annotation that protects whole hosts (`inServer`) must have `ingress`.
+   * annotation that protects whole hosts (`inServer`) must have `ingress`. Those hosts then answer 503 while the
+   * protection cannot be applied.
    */
   readonly scope: 'ingress' | 'location'
   /** The Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`. */

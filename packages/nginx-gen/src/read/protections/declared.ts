@@ -8,10 +8,11 @@ import { whySnippetRejected } from '../annotations/snippet-check.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { ExtendedOptions } from '../model/extended-options.ts'
+import { protectsHosts } from './extension-hosts.ts'
 import { checkSources, globalAuthSwitch, isAccessAnnotation } from './sources.ts'
 
 /** A protection of whole hosts, and so also of other Ingresses' paths. */
-export type HostProtection = 'client-certificates' | 'server-snippet'
+export type HostProtection = 'client-certificates' | 'server-snippet' | 'extension'
 
 export interface DeclaredProtection {
   /**
@@ -47,6 +48,7 @@ export function listDeclaredProtections(ingress: Ingress, context: ProtectionsCo
       return { kind, isCertain: false, ofHost: isOfHost ? 'server-snippet' : undefined }
     })
   return [
+    ...listExtensionHostProtections(texts, context),
     ...listClientCertificates(texts),
     ...listAccessChecks(texts, settings),
     ...listSnippetChecks('configuration-snippet', texts, context),
@@ -60,6 +62,16 @@ export function annotationTextsOf({ metadata }: Ingress, { annotationsPrefix }: 
   const prefix = `${annotationsPrefix}/`
   const entries = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
   return new Map(entries.map(([key, text]) => [key.slice(prefix.length), text.trim()]))
+}
+
+function listExtensionHostProtections(
+  texts: AnnotationTexts,
+  { options: { extraFamilies = [] } }: ProtectionsContext,
+): readonly DeclaredProtection[] {
+  return extraFamilies
+    .flatMap(({ annotations }) => annotations.filter(protectsHosts))
+    .flatMap(({ names }) => names.filter((name) => texts.has(name)))
+    .map((kind) => ({ kind, isCertain: false, ofHost: 'extension' }))
 }
 
 function listClientCertificates(texts: AnnotationTexts): readonly DeclaredProtection[] {

@@ -13,6 +13,7 @@ import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { HostProtection } from '../protections/declared.ts'
+import { closesHostsFeature } from '../protections/extension-hosts.ts'
 import { type ClosedMarker, pathKeyOf } from './closed-version.ts'
 import type { ParsedIngress } from './drafts.ts'
 
@@ -45,8 +46,9 @@ export function applyClosedVersion(
       .map(({ name }) => name)
       .filter((name) => (versions?.currentAliases.has(name) ? isCurrent : isOld))
     const features = { ...kept, [serverAnnotations.name]: { ...featureOf(kept, serverAnnotations), aliases: names } }
+    const closed = closeHost(features, isCurrent ? hostProtection : undefined, renderHealthException(host, options))
     return {
-      features: closeHost(features, isCurrent ? hostProtection : undefined, renderHealthException(host, options)),
+      features: isOld && versions?.closesLastGoodHosts ? closeHost(closed, 'extension', []) : closed,
       ingress: isOld ? parsed.ingress : newHostIngress,
     }
   }
@@ -69,6 +71,16 @@ export function renderHealthException(host: string, { healthCheckPath }: Control
   return host === catchAllHost ? [block('if', ['$uri', '=', literal(healthCheckPath)], [directive('return', 200)])] : []
 }
 
+/**
+ * Returns a `server-snippet` that answers 503 before the host's own `snippet` runs. That one stays, because locations
+ * may read its variables. A `return` with a text skips the snippet's `error_page`, which could lead to a backend.
+ */
+export function withClosedHost(snippet: string | undefined, host: string, options: ControllerOptions): string {
+  const text = snippet === undefined ? [] : [literal('Service Unavailable')]
+  const closing = printConfig([...renderHealthException(host, options), directive('return', 503, ...text)])
+  return `${closing}${snippet ?? ''}`.trim()
+}
+
 /** Sets the feature with which the rejected Ingress protected its whole host to reject every request. */
 function closeHost(
   features: FeatureValues,
@@ -76,6 +88,7 @@ function closeHost(
   exceptions: readonly ConfigNode[],
 ): FeatureValues {
   if (hostProtection === undefined) return features
+  if (hostProtection === 'extension') return { ...features, [closesHostsFeature]: true }
   if (hostProtection === 'client-certificates')
     return { ...features, [clientCertificates.name]: { kind: 'denied', reason: denialReason } }
   const server = printConfig([...exceptions, directive('return', 503)]).trim()

@@ -19,6 +19,7 @@ import {
   type ClosingMode,
   closedMarker,
   closedRules,
+  hostProtectionOf,
   pathKeyOf,
   usesRegexPaths,
 } from './closed-version.ts'
@@ -78,6 +79,7 @@ export function buildClosedUpdate(
     hostProtection: addedHostProtection(current, previous, context),
     versions: {
       lastGoodHosts: new Set(previousRules.map(hostOf)),
+      closesLastGoodHosts: hostProtectionOf(previous, context) === 'extension',
       currentHosts: new Set(currentRules.map(hostOf)),
       currentAliases: new Set(currentAliases.flatMap(aliasPatterns).map(({ name }) => name)),
       currentTls,
@@ -146,8 +148,12 @@ function internalRewritesOf(snippet: string): readonly string[] {
   })
 }
 
-/** Returns the host-wide protection of `current` if it checks every request, and `previous` lacks that check. */
+/**
+ * Returns the host-wide protection of `current` if it checks every request, and `previous` lacks that check. An
+ * extension's always counts as added, because a closed version keeps none of the extension's annotations.
+ */
 function addedHostProtection(current: Ingress, previous: Ingress, context: ReadContext): HostProtection | undefined {
+  if (hostProtectionOf(current, context) === 'extension') return 'extension'
   const hostChecksOf = (version: Ingress): ReadonlyMap<string, HostProtection | undefined> =>
     new Map(
       listDeclaredProtections(version, context)

@@ -34,6 +34,7 @@ export interface ClosedMarker {
    * - `client-certificates`: every request for the host gets 403.
    * - `server-snippet`: the snippet is replaced with one that returns 503. A host uses the `server-snippet` of only its
    *   first Ingress that has one, so the replacement has no effect if another Ingress comes first.
+   * - `extension`: every request for the host gets 503, whatever its other Ingresses have.
    */
   readonly hostProtection: HostProtection | undefined
   /**
@@ -41,6 +42,8 @@ export interface ClosedMarker {
    */
   readonly versions?: {
     readonly lastGoodHosts: ReadonlySet<string>
+    /** Whether an extension protected `lastGoodHosts`. Its annotations are not kept, so those hosts are closed too. */
+    readonly closesLastGoodHosts: boolean
     readonly currentHosts: ReadonlySet<string>
     readonly currentAliases: ReadonlySet<string>
     readonly currentTls: NonNullable<IngressSpec['tls']>
@@ -65,7 +68,8 @@ export function closedMarkerOf(ingress: Ingress): ClosedMarker | undefined {
  * - `whole` keeps the paths, and shortens only a regex that is unusable.
  * - `prefixes` shortens each regex to its literal prefix, in case nginx cannot compile it.
  * - `routed` also shortens them, and omits the host-wide protection. The closed version then adds no server block to
- *   nginx.conf, because Lua can serve its paths from the routing table in shared memory.
+ *   nginx.conf, because Lua can serve its paths from the routing table in shared memory. An extension's
+ *   protection stays, since its server blocks do not count against the limit.
  */
 export type ClosingMode = 'whole' | 'prefixes' | 'routed'
 
@@ -80,7 +84,9 @@ export function buildClosedVersionIfProtected(
   const isProtected = closedMarkerOf(ingress) !== undefined || listDeclaredProtections(ingress, context).length > 0
   // A canary needs no closed version, since the access rules of its main Ingress apply.
   if (!isProtected || isCanary(ingress, context.options.annotationsPrefix)) return undefined
-  return buildClosedVersion(ingress, context, mode, mode === 'routed' ? undefined : hostProtectionOf(ingress, context))
+  const hostProtection = closedMarkerOf(ingress)?.hostProtection ?? hostProtectionOf(ingress, context)
+  const isOmitted = mode === 'routed' && hostProtection !== 'extension'
+  return buildClosedVersion(ingress, context, mode, isOmitted ? undefined : hostProtection)
 }
 
 /**
@@ -101,11 +107,14 @@ export function buildStrictClosedVersion(
 export function describeClosedVersion(closedVersion: Ingress): string {
   const hostProtection = closedMarkerOf(closedVersion)?.hostProtection
   if (hostProtection === undefined) return 'its paths get 503'
-  const status = hostProtection === 'server-snippet' ? 503 : 403
-  return `all requests for its hosts get ${status}`
+  return `all requests for its hosts get ${closedHostStatus(hostProtection)}`
 }
 
-/** Returns the certain or possible host-wide protection of an Ingress, if any. */
+export function closedHostStatus(hostProtection: HostProtection): 403 | 503 {
+  return hostProtection === 'client-certificates' ? 403 : 503
+}
+
+/** Returns the certain or possible host-wide protection of an Ingress, if any. An extension's comes first. */
 export function hostProtectionOf(ingress: Ingress, context: ProtectionsContext): HostProtection | undefined {
   return listDeclaredProtections(ingress, context).find(({ ofHost }) => ofHost !== undefined)?.ofHost
 }
@@ -156,8 +165,12 @@ export function closedRules(
   mode: ClosingMode,
   usesRegex: boolean,
 ): readonly IngressRule[] {
+  const { rules: ownRules = [], defaultBackend } = ingress.spec ?? {}
+  // Without rules, the default backend is served by the catch-all server, which the extension then protects.
+  const isCatchAll = ownRules.length === 0 && defaultBackend !== undefined && !context.options.disableCatchAll
+  if (isCatchAll && hostProtectionOf(ingress, context) === 'extension') return [{ http: { paths: [] } }]
   const rules: IngressRule[] = []
-  for (const rule of ingress.spec?.rules ?? []) {
+  for (const rule of ownRules) {
     const { http, ...ruleWithoutPaths } = rule
     if (!isValidSpec({ rules: [ruleWithoutPaths] }, context)) continue
     const paths = (http?.paths ?? [])

@@ -5,6 +5,8 @@
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
 import { defaultCertificateId } from '../model/tls.ts'
+import { closesHosts } from '../protections/extension-hosts.ts'
+import { withClosedHost } from './apply-closed-version.ts'
 import { cipherSettingsOf, createCertificateStore } from './certificate-store.ts'
 import { hostOwnersOf } from './challenge-rules.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
@@ -38,6 +40,7 @@ export function finishServer(
   const isPassthrough = context.options.sslPassthrough && hostSettings.wantsPassthrough
   const { locations, usesRegex } = buildOrderedLocations(host, draft.locations, problems)
   problems.push(...ignoredAliasProblems(draft, drafts, context))
+  const isClosed = owners.some(({ features }) => closesHosts(features))
   const server: Server = {
     host,
     aliases: effectiveAliases(draft, drafts),
@@ -49,7 +52,7 @@ export function finishServer(
     ciphers: hostSettings.ciphers,
     prefersServerCiphers: hostSettings.prefersServerCiphers,
     proxyTls: context.settings['proxy-ssl-location-only'] ? undefined : hostSettings.proxyTls,
-    snippet: hostSettings.snippet,
+    snippet: isClosed ? withClosedHost(hostSettings.snippet, host, context.options) : hostSettings.snippet,
     passthrough: undefined,
     ...(isPassthrough && passthroughTarget(draft, backends, context)),
     redirectsFromWww: draft.redirectsFromWww,
