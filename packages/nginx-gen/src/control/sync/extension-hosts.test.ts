@@ -115,3 +115,19 @@ it('translateCluster closes the same host as the controller', async () => {
   const world = await start('resolve', [admin('vpn'), shop()])
   expect(closedIn(translateCluster(world.snapshot(), world.pipeline.settings.context.options).value)).toEqual([host])
 })
+
+describe('an Ingress whose paths answer 503', () => {
+  it.each([
+    ['the scope ingress', [admin('ofice'), shop()], 'ingress', [host]],
+    ['a default backend', [withDefaultBackend(admin('ofice'), []), shop({}, { host: '' })], 'ingress', ['_']],
+    ['the scope location', [admin('ofice'), shop()], 'location', []],
+    ['a canary', [admin('ofice', { canary: 'true' }, { path: '/shop' }), shop()], 'ingress', []],
+  ])('closes the right hosts for an invalid value with %s', async (_, ingresses, scope, closed) => {
+    expect(closedHosts(await start('', ingresses, { scope }))).toEqual(closed)
+  })
+
+  it('keeps protecting its host if another annotation is the cause', async () => {
+    const world = await start('', [admin('office', { 'allowlist-source-range': 'nonsense' }), shop()])
+    expect([closedHosts(world), world.nginx.text.includes('deny 192.0.2.99;')]).toEqual([[], true])
+  })
+})

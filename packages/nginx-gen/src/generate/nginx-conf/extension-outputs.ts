@@ -5,6 +5,8 @@ import { featureOf, type RenderContext } from '../../read/model/annotation.ts'
 import type { ExtendedOptions } from '../../read/model/extended-options.ts'
 import { describeExtensionError, ExtensionRenderError } from '../../read/model/extension-error.ts'
 import type { PlacedOutput } from '../../read/model/placed-output.ts'
+import { protectsHosts } from '../../read/protections/extension-hosts.ts'
+import { protectingFamiliesOf } from '../../read/protections/sources.ts'
 import { checkOutputs } from './check-output.ts'
 import { renderHeaders } from './request-headers.ts'
 
@@ -27,4 +29,14 @@ export function renderExtension(context: RenderContext, options: ExtendedOptions
       throw new ExtensionRenderError(route.ingress, message, error, () => renderExtension(context, options))
     }
   })
+}
+
+/** Runs only the families with which the location's Ingress protects whole hosts. */
+export function renderHostProtections(context: RenderContext, options: ExtendedOptions): readonly PlacedOutput[] {
+  const protecting = protectingFamiliesOf(context.location.features)
+  if (protecting.length === 0) return []
+  const extraFamilies = options.extraFamilies.filter(
+    ({ name, annotations }) => protecting.includes(name) && annotations.some(protectsHosts),
+  )
+  return renderExtension(context, { ...options, extraFamilies })
 }

@@ -38,7 +38,7 @@ import {
 import type { Server } from '../../read/model/server.ts'
 import { renderHealthException } from '../../read/translate/apply-closed-version.ts'
 import { withConnectionPool } from './connection-pools.ts'
-import { renderExtension } from './extension-outputs.ts'
+import { renderExtension, renderHostProtections } from './extension-outputs.ts'
 import { renderFastcgiHeaders } from './fastcgi-headers.ts'
 import { withoutInherited } from './inherit.ts'
 import { settingsKeyOf } from './location-settings-key.ts'
@@ -101,7 +101,10 @@ export function renderLocationSettings(location: Location, server: Server, rende
  * Logs, Rewrite.AppRoot).
  */
 function renderDeniedSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
-  const outputs = renderFamilies(buildRenderContext(location, server, render), render)
+  const context = buildRenderContext(location, server, render)
+  const outputs = renderFamilies(context, render)
+  // The other Ingresses of the host are still served, so an extension's protection of the host stays.
+  const ofHost = renderHostProtections(context, render.model.options)
   const hostRedirects = outputs.filter((output) => output.kind === 'host-redirect')
   const logs = outputs.flatMap((output) => (output.kind === 'location' && output.slot === 'logs' ? output.nodes : []))
   // The snippet's error page could pass the requests of a closed version to a backend. nginx never generates status
@@ -118,9 +121,9 @@ function renderDeniedSettings(location: Location, server: Server, render: Render
       ...renderHealthException(server.host, render.model.options),
       directive('return', 503),
     ],
-    server: [],
+    server: nodesIn('server', ofHost),
     hostRedirects,
-    http: [],
+    http: nodesIn('http', ofHost),
   }
 }
 
@@ -149,10 +152,14 @@ function renderSettingsUncached(location: Location, server: Server, render: Rend
       [...variables, ...renderHsts(location, server, render), ...body],
       render.inheritedDirectives,
     ),
-    server: outputs.flatMap((output) => (output.kind === 'server' ? output.nodes : [])),
+    server: nodesIn('server', outputs),
     hostRedirects: outputs.filter((output) => output.kind === 'host-redirect'),
-    http: [...http, ...outputs.flatMap((output) => (output.kind === 'http' ? output.nodes : []))],
+    http: [...http, ...nodesIn('http', outputs)],
   }
+}
+
+function nodesIn(kind: 'server' | 'http', outputs: readonly PlacedOutput[]): readonly ConfigNode[] {
+  return outputs.flatMap((output) => (output.kind === kind ? output.nodes : []))
 }
 
 function renderHostRedirect({ path, status, target }: HostRedirect): ConfigNode {

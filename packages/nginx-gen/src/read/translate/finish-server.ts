@@ -40,7 +40,9 @@ export function finishServer(
   const isPassthrough = context.options.sslPassthrough && hostSettings.wantsPassthrough
   const { locations, usesRegex } = buildOrderedLocations(host, draft.locations, problems)
   problems.push(...ignoredAliasProblems(draft, drafts, context))
-  const isClosed = owners.some(({ features }) => closesHosts(features))
+  // An Ingress without rules is no owner of the catch-all server, but has its `/` location.
+  const catchAllRoot = host === catchAllHost ? draft.locations.slice(0, 1) : []
+  const isClosed = [...owners, ...catchAllRoot].some(({ features }) => closesHosts(features))
   const server: Server = {
     host,
     aliases: effectiveAliases(draft, drafts),

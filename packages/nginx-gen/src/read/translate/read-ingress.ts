@@ -9,6 +9,7 @@ import { listCaptureGroups } from '../annotations/captures.ts'
 import { type Family, featureOf } from '../model/annotation.ts'
 import { describeExtensionError } from '../model/extension-error.ts'
 import type { FeatureValues } from '../model/location.ts'
+import { closesHostsFeature } from '../protections/extension-hosts.ts'
 import { markExtensionProtections } from '../protections/sources.ts'
 import { applyClosedVersion } from './apply-closed-version.ts'
 import { closedMarkerOf } from './closed-version.ts'
@@ -107,6 +108,7 @@ function resolveFeatures(
   const values = [
     ...resolved,
     ...markExtensionProtections(resolved, cache.defaultFeatures, extraFamilies, annotationParser),
+    ...(annotationParser.closesHosts ? [[closesHostsFeature, true] as const] : []),
   ]
   const valuesJson = serializeValues(values)
   // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.

@@ -11,6 +11,7 @@ import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { hashText } from '../../language/encoding/hash.ts'
 import { parseValue } from '../../language/values/value-parser.ts'
 import type { NginxProblemCode } from '../../problem-codes.ts'
+import { isCanary } from '../annotations/canary.ts'
 import { listCaptureGroups, renameCaptureGroups } from '../annotations/captures.ts'
 import { usesGlobalAuth } from '../annotations/external-auth.ts'
 import { exceededLimit } from '../annotations/limits.ts'
@@ -20,6 +21,7 @@ import { type RiskLevel, riskLevels } from '../config-map/security.ts'
 import { resourceLimits } from '../flags/budgets.ts'
 import type { Annotation, AnnotationFault, AnnotationReader, Family, ResolveContext } from '../model/annotation.ts'
 import type { ConfigFile } from '../model/tls.ts'
+import { protectsHosts } from '../protections/extension-hosts.ts'
 import { resolveChecked } from './checked-resolve.ts'
 import { closedMarkerOf, hostProtectionOf } from './closed-version.ts'
 import type { ReadContext } from './drafts.ts'
@@ -55,6 +57,8 @@ export class IngressAnnotationParser {
   readonly files: ConfigFile[] = []
   /** If set, the reason why all paths of the Ingress return 503. */
   denialReason: string | undefined
+  /** Whether its whole hosts return 503 too, because an extension's protection of them cannot be applied. */
+  closesHosts = false
   /** Whether the whole Ingress is rejected. */
   isRejected = false
   /** The annotations whose value rejects the Ingress. */
@@ -295,7 +299,18 @@ export class IngressAnnotationParser {
     fallback = 'the locations of the Ingress answer 503',
   ): void {
     this.denialReason ??= typeof reason === 'string' ? reason : reason.message
-    this.#report(code, 'denies', annotation, reason, fallback)
+    const closesHosts = this.#isPartOfHostProtection(annotation)
+    this.closesHosts ||= closesHosts
+    const effect = closesHosts ? 'its hosts answer 503, also on the paths of other Ingresses' : fallback
+    this.#report(code, 'denies', annotation, reason, effect)
+  }
+
+  /** Reports whether an annotation belongs to an extension's family that protects the hosts of this Ingress. */
+  #isPartOfHostProtection({ names }: Pick<Annotation<unknown>, 'names'>): boolean {
+    const family = this.#familyIndex.familyByName.get(names[0])
+    if (family === undefined || !this.#familyIndex.ofExtension.has(family)) return false
+    if (isCanary(this.#ingress ?? {}, this.context.options.annotationsPrefix)) return false
+    return family.annotations.some((one) => protectsHosts(one) && this.context.has(one))
   }
 
   #reject(
