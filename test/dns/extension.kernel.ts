@@ -26,6 +26,10 @@ writeFileSync(
 writeFileSync(join(dir, 'syntax.mts'), `const a: number = 1\n${plugin('create: () => ]')}`)
 writeFileSync(join(dir, 'enum.mts'), `const a: number = 1\nenum A {}\n${plugin('create() {}')}`)
 writeFileSync(join(dir, 'throws.mts'), `const a: number = 1\nnull.a\n${plugin('create() {}')}`)
+const rejects = "async () => { throw new Error('no list') }"
+writeFileSync(join(dir, 'async-export.mjs'), `export default ${rejects}`)
+writeFileSync(join(dir, 'async-configure.mjs'), guidePlugin.replace('configure:', 'configure: async'))
+writeFileSync(join(dir, 'async-create.mjs'), plugin(`create: ${rejects}`))
 const shop = join(root, 'examples/shop')
 
 it.each([
@@ -43,6 +47,9 @@ it.each([
   ['render -f SHOP --extension syntax.mjs', 'failure', "syntax.mjs: line 2: syntax error: Unexpected token ']'"],
   ['render -f SHOP --extension flat.mjs', 'failure', 'flat.mjs: line 2: expected a create function'],
   ['render -f SHOP --extension named.mjs', 'failure', 'found no default export; write: export default'],
+  ['explain a.example -f SHOP --extension async-export.mjs', 'failure', 'the default export returns a promise'],
+  ['explain a.example -f SHOP --extension async-configure.mjs', 'failure', 'configure returns a promise'],
+  ['explain a.example -f SHOP --extension async-create.mjs', 0, 'SERVFAIL: plugin/sinkhole: create returns a promise'],
   ['render -f SHOP --extension absent.mjs', 'failure', 'failed to load the extension absent.mjs'],
 ])('kubewire dns %s', async (line, status, text) => {
   const words = line.split(' ').map((word) => (word === 'SHOP' ? shop : word))
@@ -66,6 +73,18 @@ it.each([
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: dir, encoding: 'utf8', timeout: 60_000 })
   expect([status, stdout + stderr]).toEqual([1, expect.stringContaining(`${file}: ${message}`)])
   expect(stdout + stderr).not.toContain('Warning')
+})
+
+it.each([
+  ['async-export.mjs', 'the default export returns a promise'],
+  ['async-configure.mjs', 'plugin/sinkhole: configure returns a promise'],
+  ['async-create.mjs', 'plugin/sinkhole: create returns a promise'],
+])('coredns-ts does not start with %s, and names the mistake', async (file, message) => {
+  writeFileSync(join(dir, 'Corefile.own'), '.:53 {\n bind 127.0.0.1\n sinkhole ads.example\n}')
+  const args = [await bundleDaemon('coredns-ts'), '-conf', 'Corefile.own', '-extension', file]
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: dir, encoding: 'utf8', timeout: 60_000 })
+  expect([status, stdout + stderr]).toEqual([1, expect.stringContaining(message)])
+  expect(stdout + stderr).not.toContain('no list')
 })
 
 it.skipIf(!hasHelm)('the chart mounts the ConfigMap where the flag points, and only if one is named', () => {

@@ -3,6 +3,7 @@ import { gateReferee } from '../../policy/gate/referee.ts'
 import { boundary } from './boundary.ts'
 import { clientAddressScenarios } from './client-address.ts'
 import { addApplications, makeEdits, prepareDeployments } from './deployments.ts'
+import { extensionHostScenarios, extensionMistakeScenarios } from './extensions.ts'
 import { extremeScenarios } from './gateway-extremes.ts'
 import { peerScenarios } from './gateway-peers.ts'
 import { gatewayScenarios } from './gateways.ts'
@@ -56,6 +57,8 @@ export const scenarios = {
   ...moveScenarios,
   ...oldWorkerScenarios,
   ...outageScenarios,
+  ...extensionHostScenarios,
+  ...extensionMistakeScenarios,
   ...sessionScenarios,
   ...keyMaterialScenarios,
   ...tlsNameScenarios,
