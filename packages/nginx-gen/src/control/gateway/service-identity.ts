@@ -3,8 +3,8 @@
 import type { ConfigMap, EndpointSlice, Service, ServicePort } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
-import { hashText } from '../../language/encoding/hash.ts'
 import type { GatewayOptions } from '../../read/flags/gateway-options.ts'
+import { gatewayServiceName } from '../../read/model/gateway-keys.ts'
 
 /** A write to the API server. `apply` is server-side apply. */
 export interface InfrastructureWrite {
@@ -18,14 +18,6 @@ export interface InfrastructureWrite {
 
 /** The annotation that names the controller which created a Service. */
 export const controllerAnnotation = 'kubewire/gateway-controller'
-
-/**
- * Returns the name of a Gateway's Service. It is shortened and hashed, because a Gateway's name may be too long for a
- * Service or contain dots.
- */
-export function gatewayServiceName(gateway: string): string {
-  return `gateway-${gateway.slice(0, 40).replaceAll('.', '-')}-${hashText(gateway).slice(0, 6)}`
-}
 
 /** Reports whether this controller created the Service for a Gateway that still exists. */
 export function isGatewayService(

@@ -4,8 +4,8 @@ import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, gateway, gatewayObject, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { translateCluster } from '../../generate/translate-cluster.ts'
+import { gatewayServiceName } from '../../read/model/gateway-keys.ts'
 import { planGatewaySlices } from './endpoint-slices.ts'
-import { gatewayServiceName } from './service-identity.ts'
 import { planGatewayServices } from './services.ts'
 
 const options = { controllerName: 'a/b', serviceType: 'LoadBalancer', portsConfigMap: 'system/ports' }

@@ -10,15 +10,11 @@ import { type Gateway, type GatewaySnapshot, gatewayGroup } from '@kubewire/kube
 import { hashText } from '../../language/encoding/hash.ts'
 import { type GatewayOptions, portsConfigMapOf, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel, GatewayParameters } from '../../read/model/gateway.ts'
+import { gatewayServiceName } from '../../read/model/gateway-keys.ts'
 import type { Model } from '../../read/model/model.ts'
 import { lastGoodParametersEntry } from '../../read/translate/gateway-parameters.ts'
 import { planPortAllocations } from './port-allocation.ts'
-import {
-  controllerAnnotation,
-  gatewayServiceName,
-  type InfrastructureWrite,
-  isGatewayService,
-} from './service-identity.ts'
+import { controllerAnnotation, type InfrastructureWrite, isGatewayService } from './service-identity.ts'
 import { hasPartialUpdate, planServiceUpdate } from './source-ranges.ts'
 
 const hashAnnotation = 'kubewire/applied-hash'

@@ -7,8 +7,9 @@ import type { Condition, Fault, Gateway, GatewaySnapshot, ResolvedGateway } from
 import { resourceLimits } from '../../read/flags/budgets.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
+import { gatewayServiceName } from '../../read/model/gateway-keys.ts'
 import { listenersBySocket } from '../../read/translate/gateway-sockets.ts'
-import { gatewayServiceName, isGatewayService } from '../gateway/service-identity.ts'
+import { isGatewayService } from '../gateway/service-identity.ts'
 import { exposedPorts } from '../gateway/services.ts'
 
 /**

@@ -6,6 +6,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { GatewayReference, ServiceBackend } from '@kubewire/kube-model/gateway'
+import { hashText } from '../../language/encoding/hash.ts'
 import type { GatewayPort } from './gateway.ts'
 import type { FeatureValues } from './location.ts'
 
@@ -15,6 +16,14 @@ import type { FeatureValues } from './location.ts'
  */
 export function routerPortKey({ localPort, scheme }: GatewayPort): string {
   return String(localPort ?? scheme)
+}
+
+/**
+ * Returns the name of a Gateway's Service. It is shortened and hashed, because a Gateway's name may be too long for a
+ * Service or contain dots.
+ */
+export function gatewayServiceName(gateway: string): string {
+  return `gateway-${gateway.slice(0, 40).replaceAll('.', '-')}-${hashText(gateway).slice(0, 6)}`
 }
 
 /**

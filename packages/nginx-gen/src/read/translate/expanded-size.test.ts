@@ -3,9 +3,10 @@ import { ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
-import { gatewayServiceName, isGatewayService } from '../../control/gateway/service-identity.ts'
+import { isGatewayService } from '../../control/gateway/service-identity.ts'
 import { planGatewayServices } from '../../control/gateway/services.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
+import { gatewayServiceName } from '../model/gateway-keys.ts'
 
 const times = (count, make) => Array.from({ length: count }, (_, at) => make(at))
 const apiVersion = 'gateway.networking.k8s.io/v1'
