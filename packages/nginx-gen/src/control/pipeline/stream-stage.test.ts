@@ -157,3 +157,19 @@ it('changes only the stream tables when a listener or route is removed, until a 
       .streams.text.match(/(?<=listen )2000\d/g),
   ).toEqual(['20001', '20003'])
 })
+
+it("drops a Gateway's busy port from nginx.conf, where nginx itself could keep the port busy", () => {
+  const listeners = [1, 2].map((port) => ({ protocol: 'TCP', port }))
+  const record = configMap('shop/ports', { 20001: 'shop/edge:1', 20002: 'shop/edge:2' })
+  const world = new SimulatedCluster(
+    [...gatewayBaseObjects, gateway('shop/edge', listeners), record],
+    { gateway: { controllerName: 'kubewire/ingress-ts', serviceType: 'ClusterIP', portsConfigMap: 'shop/ports' } },
+    { streamNginx: { directory: '/run/streams', script: 'source' } },
+  )
+  const portsWithBusy = (busy) => {
+    world.pipeline.view.isPortBusy = (port) => port === busy
+    world.notifyChange({ kind: 'busyPorts', key: '' })
+    return world.updatePipeline().streams?.text.match(/(?<=listen )2000\d/g)
+  }
+  expect(['', 'TCP 20001', 'UDP 20001'].map(portsWithBusy)).toEqual([['20001', '20002'], ['20002'], ['20001', '20002']])
+})

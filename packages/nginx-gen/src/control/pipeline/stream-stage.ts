@@ -62,7 +62,8 @@ export function addStreamStage(
     const { script } = streamNginx
     // Depend on the set of busy ports, so that this stage runs again when a port becomes free.
     graph.recordRead('busyPorts')
-    const free = withoutBusyPorts(streamModel(), (port) => view.isPortBusy?.(port) ?? false)
+    const isBusy = (port: string): boolean => view.isPortBusy?.(port) ?? false
+    const free = withoutBusyPorts(streamModel(), isBusy)
     const { value: model, problems } = withoutUnloadableCas(free.value, streamNginx)
     outputs.putProblems([...free.problems, ...problems])
     const hasStreams = model.stream.length + (model.gateway?.streams?.length ?? 0) > 0
@@ -74,7 +75,9 @@ export function addStreamStage(
     const paths = { ...defaultConfigPaths, ...options.paths }
     const printConfigWith = (streams: readonly GatewayStream[]): string =>
       printConfig(renderStreamNginx(withGatewayStreams(model, streams), paths, streamNginx))
-    const mayKeepText = hasStreams && script !== undefined
+    // A busy port must leave the text. Otherwise nginx opens the port once it is free, and so keeps it busy for good.
+    const hasBusyPort = lastRendered?.streams.some(({ protocol, localPort }) => isBusy(printPort(protocol, localPort)))
+    const mayKeepText = hasStreams && script !== undefined && !hasBusyPort
     lastRendered = keepOrRenderText(model, mayKeepText ? lastRendered : undefined, printConfigWith)
     // Passthrough to a headless Service needs a stream table. Include the backends of the running configuration too,
     // because a replaced backend receives connections until the HTTP nginx reloads.
@@ -196,7 +199,7 @@ function withoutUnloadableCas(model: Model, { canLoadCaBundle = () => true }: St
 function withoutBusyPorts(model: Model, isBusy: (port: string) => boolean): WithProblems<Model> {
   const problems: Problem[] = []
   const isFree = (protocol: string, number: number, object: ObjectRef): boolean => {
-    const port = `${protocol === 'UDP' ? 'UDP' : 'TCP'} ${number}`
+    const port = printPort(protocol, number)
     if (!isBusy(port)) return true
     const message = `nginx cannot open the port ${port}`
     const fallback = 'it is skipped until it is free'
@@ -208,4 +211,8 @@ function withoutBusyPorts(model: Model, isBusy: (port: string) => boolean): With
     isFree(protocol, localPort, gateway),
   )
   return { value: withGatewayStreams({ ...model, stream }, streams), problems }
+}
+
+function printPort(protocol: string, number: number): string {
+  return `${protocol === 'UDP' ? 'UDP' : 'TCP'} ${number}`
 }
