@@ -17,6 +17,7 @@ import { missingInputScenarios } from './missing-inputs.ts'
 import { moveScenarios } from './move-to-gateway.ts'
 import { oldWorkerScenarios } from './old-workers.ts'
 import { outageScenarios } from './outages.ts'
+import { mixedPortScenarios } from './passthrough-beside-https.ts'
 import { postgres } from './postgres.ts'
 import { routeDataScenarios } from './route-data.ts'
 import { routeHeaderScenarios } from './route-headers.ts'
@@ -55,6 +56,7 @@ export const scenarios = {
   ...routeHeaderScenarios,
   ...withoutReloadScenarios,
   ...moveScenarios,
+  ...mixedPortScenarios,
   ...oldWorkerScenarios,
   ...outageScenarios,
   ...extensionHostScenarios,

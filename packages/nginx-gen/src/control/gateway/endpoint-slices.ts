@@ -12,6 +12,7 @@ import {
   serviceNameLabel,
 } from '@kubewire/kube-model'
 import { type GatewayOptions, portsConfigMapOf } from '../../read/flags/gateway-options.ts'
+import { gatewayServicePortName } from '../../read/model/gateway-keys.ts'
 import { indexEndpointSlices } from '../../read/translate/endpoints.ts'
 import { parsePortsConfigMap, passthroughSocket } from '../../read/translate/gateway-sockets.ts'
 import { type InfrastructureWrite, isGatewayService, socketOf } from './service-identity.ts'
@@ -81,7 +82,15 @@ function buildGatewaySlice(
       const targetsPassthrough = passthroughPort !== undefined && passthroughPort === servicePort.targetPort
       const port = targetsPassthrough ? passthroughPort : localPortBySocket.get(socket)
       if (port === undefined) return []
-      return [{ name: servicePort.name ?? '', protocol: servicePort.protocol === 'UDP' ? 'UDP' : 'TCP', port }]
+      // When HTTPS joins TLS listeners, the Service's port is about to be renamed. kube-proxy matches ports by name, so
+      // the slice gets the new name first.
+      const names = new Set([servicePort.name ?? ''])
+      if (
+        targetsPassthrough &&
+        servicePort.name === gatewayServicePortName({ protocol: 'TLS', port: servicePort.port })
+      )
+        names.add(gatewayServicePortName({ protocol: 'HTTPS', port: servicePort.port }))
+      return [...names].map((name) => ({ name, protocol: servicePort.protocol === 'UDP' ? 'UDP' : 'TCP', port }))
     }),
   }
 }

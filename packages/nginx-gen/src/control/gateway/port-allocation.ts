@@ -2,17 +2,24 @@
 //
 // A listener's *socket* is its Gateway and port, written `shop/web:443`, with `/UDP` appended for UDP. Each socket gets
 // a *local port*, on which nginx listens in the controller's Pods. TLS listeners that share a port with HTTPS get a
-// second local port, for TLS passthrough, under the socket `shop/web:443/TLS`.
+// second local port, for TLS passthrough, under the socket `shop/web:443/TLS`. Each kind of listener keeps its local port
+// when the other kind comes or goes, so an entry can change between these two names.
 //
 // The allocations are recorded in a ConfigMap in the controller's namespace, where a Gateway's owner cannot change
 // them. Each entry maps a local port to a socket, as in `20000: shop/web:443`.
 
-import { type ConfigMap, deepEqual, type Service } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type ConfigMap, deepEqual, type Service } from '@kubewire/kube-model'
 import type { ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { resourceLimits } from '../../read/flags/budgets.ts'
 import { gatewayPortRange } from '../../read/flags/gateway-options.ts'
 import type { Model } from '../../read/model/model.ts'
-import { listenersBySocket, parsePortsConfigMap } from '../../read/translate/gateway-sockets.ts'
+import {
+  listenersBySocket,
+  parsePortsConfigMap,
+  passthroughSocket,
+  recordedPortOf,
+  socketsAwaitingHttpsPort,
+} from '../../read/translate/gateway-sockets.ts'
 import { type InfrastructureWrite, socketOf } from './service-identity.ts'
 
 /**
@@ -25,6 +32,7 @@ export function planPortAllocations(
   gateways: readonly ResolvedGateway[],
   services: readonly Service[],
   model: Model,
+  snapshot: ClusterSnapshot,
   portsConfigMap: ConfigMap | undefined,
   lastGoodParameters: Readonly<Record<string, string>>,
 ): readonly InfrastructureWrite[] {
@@ -51,7 +59,19 @@ export function planPortAllocations(
     }
     return undefined
   }
-  const entries = sockets.map((socket) => [localPortBySocket.get(socket) ?? allocate(), socket] as const)
+  const listeners = new Map(gateways.flatMap((gateway) => [...listenersBySocket(gateway)]))
+  const ports = new Map(
+    sockets.map((socket) => [
+      socket,
+      recordedPortOf(socket, listeners.get(socket) ?? [], localPortBySocket) ?? allocate(),
+    ]),
+  )
+  // HTTPS listeners that have joined TLS listeners take the new port, if there is one.
+  for (const socket of gateways.flatMap((gateway) => socketsAwaitingHttpsPort(gateway, snapshot, localPortBySocket))) {
+    const newPort = ports.get(passthroughSocket(socket))
+    if (newPort !== undefined) ports.set(passthroughSocket(socket), ports.get(socket)).set(socket, newPort)
+  }
+  const entries = [...ports].map(([socket, port]) => [port, socket] as const)
   const data = {
     ...Object.fromEntries(entries.filter(([port]) => port !== undefined)),
     ...lastGoodParameters,

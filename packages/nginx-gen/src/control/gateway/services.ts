@@ -6,13 +6,14 @@
 // needs none of these objects.
 
 import { deepEqual, isLabelValue, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
-import { type Gateway, type GatewaySnapshot, gatewayGroup } from '@kubewire/kube-model/gateway'
+import { type Gateway, type GatewaySnapshot, gatewayGroup, type ResolvedGateway } from '@kubewire/kube-model/gateway'
 import { hashText } from '../../language/encoding/hash.ts'
 import { type GatewayOptions, portsConfigMapOf, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel, GatewayParameters } from '../../read/model/gateway.ts'
-import { gatewayServiceName } from '../../read/model/gateway-keys.ts'
+import { gatewayServiceName, gatewayServicePortName } from '../../read/model/gateway-keys.ts'
 import type { Model } from '../../read/model/model.ts'
 import { lastGoodParametersEntry } from '../../read/translate/gateway-parameters.ts'
+import { listenersBySocket, parsePortsConfigMap, recordedPortOf } from '../../read/translate/gateway-sockets.ts'
 import { planPortAllocations } from './port-allocation.ts'
 import { controllerAnnotation, type InfrastructureWrite, isGatewayService } from './service-identity.ts'
 import { hasPartialUpdate, planServiceUpdate } from './source-ranges.ts'
@@ -59,11 +60,15 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   // `resolution` has the GatewayClasses and Gateways of this controller, each with its API `object`.
   const gateways = gatewayModel.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
   const portsByGateway = Map.groupBy(exposedPorts(gatewayModel), (port) => printRef(port.gateway))
-  const wantedServices = gateways.flatMap(({ ref, object }) => {
+  const portsConfigMap = portsConfigMapOf(snapshot, options)
+  const localPortBySocket = parsePortsConfigMap(portsConfigMap)
+  const wantedServices = gateways.flatMap((gateway) => {
+    const { ref, object } = gateway
     const ports = portsByGateway.get(printRef(ref))
     const current = snapshot.gateways?.get(ref.name, ref.namespace)
     const isDeleted = current === undefined || current.metadata?.deletionTimestamp
-    return ports === undefined || isDeleted ? [] : buildGatewayService(object, ports, options)
+    if (ports === undefined || isDeleted) return []
+    return buildGatewayService(object, [...ports, ...movingPorts(gateway, ports, snapshot, localPortBySocket)], options)
   })
   const planApply = (service: Service): readonly InfrastructureWrite[] => {
     const existing = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
@@ -79,18 +84,39 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     .filter(({ ref }) => gateways.some(({ object }) => object.spec?.gatewayClassName === ref.name))
     .flatMap(({ object }) => lastGoodParametersEntry(snapshot, options, object))
   return [
-    ...planPortAllocations(
-      gateways,
-      existingServices,
-      model,
-      portsConfigMapOf(snapshot, options),
-      Object.fromEntries(lastGood),
-    ),
+    ...planPortAllocations(gateways, existingServices, model, snapshot, portsConfigMap, Object.fromEntries(lastGood)),
     ...wantedServices.flatMap(planApply),
     ...existingServices
       .filter((service) => isObsolete(service, options, snapshot))
       .map((service): InfrastructureWrite => ({ verb: 'delete', object: { ...service, kind: 'Service' } })),
   ]
+}
+
+/**
+ * Returns the ports of the Gateway's Service whose TLS listeners are in neither nginx at the moment. Their local port
+ * moves between the two when HTTPS listeners come or go. Removing the Service's port meanwhile would release its node
+ * port, and the listener of its load balancer.
+ */
+function movingPorts(
+  gateway: ResolvedGateway,
+  openPorts: readonly ExposedPort[],
+  snapshot: GatewaySnapshot,
+  localPortBySocket: ReadonlyMap<string, number>,
+): readonly ExposedPort[] {
+  const { ref } = gateway
+  const servicePorts = snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)?.spec?.ports ?? []
+  return [...listenersBySocket(gateway)].flatMap(([socket, listeners]) => {
+    const listener = listeners[0]?.object
+    if (listener?.protocol !== 'TLS') return []
+    const { port } = listener
+    if (openPorts.some((open) => open.port === port && open.protocol !== 'UDP')) return []
+    const localPort = recordedPortOf(socket, listeners, localPortBySocket)
+    const current = servicePorts.find(({ targetPort }) => targetPort === localPort)
+    if (localPort === undefined || current === undefined) return []
+    return [
+      { gateway: ref, protocol: current.name === gatewayServicePortName(listener) ? 'TLS' : 'HTTPS', port, localPort },
+    ]
+  })
 }
 
 /**
@@ -159,7 +185,7 @@ function buildGatewayService(
       ...(ipFamilies && { ipFamilies }),
       ...(loadBalancerIP === undefined ? {} : { loadBalancerIP }),
       ports: ports.map(({ protocol, port, localPort = 0 }) => ({
-        name: `${protocol.toLowerCase()}-${port}`,
+        name: gatewayServicePortName({ protocol, port }),
         protocol: protocol === 'UDP' ? 'UDP' : 'TCP',
         port,
         targetPort: localPort,

@@ -5,7 +5,7 @@
 // names. `features` are the parsed values of such annotations.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import type { GatewayReference, ServiceBackend } from '@kubewire/kube-model/gateway'
+import type { GatewayReference, Listener, ServiceBackend } from '@kubewire/kube-model/gateway'
 import { hashText } from '../../language/encoding/hash.ts'
 import type { GatewayPort } from './gateway.ts'
 import type { FeatureValues } from './location.ts'
@@ -24,6 +24,11 @@ export function routerPortKey({ localPort, scheme }: GatewayPort): string {
  */
 export function gatewayServiceName(gateway: string): string {
   return `gateway-${gateway.slice(0, 40).replaceAll('.', '-')}-${hashText(gateway).slice(0, 6)}`
+}
+
+/** Returns the name of a port of a Gateway's Service, such as `tls-443`. */
+export function gatewayServicePortName({ protocol, port }: Pick<Listener, 'protocol' | 'port'>): string {
+  return `${protocol.toLowerCase()}-${port}`
 }
 
 /**

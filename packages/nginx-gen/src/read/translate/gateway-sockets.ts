@@ -8,6 +8,9 @@
 // - A name such as `shop/edge:443` for a Gateway with its own Service. nginx listens for it on a `localPort` from 20000
 //   up, which the controller records in a ConfigMap.
 //
+// TLS listeners keep their local port when HTTPS listeners join or leave them. The Service then keeps its `targetPort`,
+// and no client of a passed-through host reaches the HTTPS server, which has the wrong certificate.
+//
 // A `Fault` is an error, with the reason and message for a status condition.
 
 import type { ClusterSnapshot, ConfigMap } from '@kubewire/kube-model'
@@ -23,6 +26,7 @@ import {
 import { isStreamListener, isTerminatingTlsListener, perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { type GatewayOptions, gatewayPortRange, portsConfigMapOf, sharesAddress } from '../flags/gateway-options.ts'
+import { gatewayServiceName, gatewayServicePortName } from '../model/gateway-keys.ts'
 
 /** Returns the socket name of a listener, or the reason why the address of the Ingresses cannot serve it. */
 export function listenerSocketOrError(
@@ -118,6 +122,37 @@ export function parsePortsConfigMap(configMap: ConfigMap | undefined): ReadonlyM
   )
 }
 
+/**
+ * Returns the recorded port of a socket of `listenersBySocket`. TLS listeners whose HTTPS listeners have gone keep the
+ * port that is still recorded under `passthroughSocket`.
+ */
+export function recordedPortOf(
+  socket: string,
+  [listener]: readonly ResolvedListener[],
+  localPortBySocket: ReadonlyMap<string, number>,
+): number | undefined {
+  const isTls = listener?.object.protocol === 'TLS'
+  return (isTls ? localPortBySocket.get(passthroughSocket(socket)) : undefined) ?? localPortBySocket.get(socket)
+}
+
+/**
+ * Returns the sockets whose only recorded port belongs to TLS listeners, although HTTPS listeners have joined them. The
+ * ConfigMap looks the same if TLS has joined HTTPS, so the name of the Service's port tells which came first.
+ */
+export function socketsAwaitingHttpsPort(
+  gateway: ResolvedGateway,
+  snapshot: ClusterSnapshot,
+  localPortBySocket: ReadonlyMap<string, number>,
+): readonly string[] {
+  return [...listenersBySocket(gateway)].flatMap(([name, [listener]]) => {
+    if (listener === undefined || name !== passthroughSocket(listener.socket)) return []
+    if (localPortBySocket.has(name) || !localPortBySocket.has(listener.socket)) return []
+    const service = snapshot.services.get(gatewayServiceName(gateway.ref.name), gateway.ref.namespace)
+    const wasTlsFirst = service?.spec?.ports?.some((port) => port.name === gatewayServicePortName(listener.object))
+    return wasTlsFirst ? [listener.socket] : []
+  })
+}
+
 /** One socket of a Gateway, with its listeners and its nginx port. */
 export interface AssignedSocket {
   readonly gateway: ResolvedGateway
@@ -141,14 +176,20 @@ export function assignSocketPorts(
   let nextOfflinePort: number = gatewayPortRange.first
   const assigned: AssignedSocket[] = []
   for (const gateway of gateways) {
-    for (const [socket, listeners] of listenersBySocket(gateway)) {
+    const sockets = new Map(listenersBySocket(gateway))
+    // Until the HTTPS listeners have a port, the TLS listeners are served as if they were alone.
+    for (const socket of socketsAwaitingHttpsPort(gateway, snapshot, localPortBySocket)) {
+      sockets.set(socket, sockets.get(passthroughSocket(socket)) ?? [])
+      sockets.delete(passthroughSocket(socket))
+    }
+    for (const [socket, listeners] of sockets) {
       const acceptedListeners = listeners as AssignedSocket['acceptedListeners']
       if (sharesAddress(options, gateway.object)) {
         assigned.push({ gateway, socket, acceptedListeners, localPort: undefined })
         continue
       }
       // Offline tools have no record of ports, so they number them consecutively.
-      const localPort = isOffline(options) ? nextOfflinePort++ : localPortBySocket.get(socket)
+      const localPort = isOffline(options) ? nextOfflinePort++ : recordedPortOf(socket, listeners, localPortBySocket)
       if (localPort !== undefined) assigned.push({ gateway, socket, acceptedListeners, localPort })
     }
   }
