@@ -306,3 +306,6 @@ replace (
 
 // As in ../go.mod, so that the build reuses its compiled client-go.
 replace github.com/google/gnostic-models => github.com/google/gnostic-models v0.7.0
+
+// Argo Rollouts 1.11 does not compile with 1.25, which cert-manager selects.
+replace github.com/prometheus/client_golang => github.com/prometheus/client_golang v1.24.0
