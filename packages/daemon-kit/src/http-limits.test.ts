@@ -104,6 +104,12 @@ describe.runIf(process.platform === 'linux')('limits of an HTTP port', () => {
     expect(await clients[0].statuses).toEqual(expected)
   })
 
+  it('charges a body that arrives in pieces with no more than its announced length', async () => {
+    const { ask } = await serve({ budget: createClientBudget(700_000), maxBodyBytes: 9e6 })
+    const post = `POST / HTTP/1.1\r\nhost: a\r\n${last}content-length: 600000\r\n\r\n${'x'.repeat(600_000)}`
+    expect(await ask(post)).toEqual([200])
+  })
+
   it('serves no address whose abandoned requests still fill a quarter of the budget', async () => {
     const { dial, probe, release } = await serve({ budget: createClientBudget(400_000) })
     for (let i = 0; i < 10; i++) {

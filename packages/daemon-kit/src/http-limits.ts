@@ -44,8 +44,11 @@ export interface HttpLimits {
 
 interface TrackedConnection extends HttpConnection {
   readonly account: Account
-  /** For each open exchange, the function that closes it. */
-  readonly exchanges: Set<() => void>
+  /**
+   * For each open exchange, the function that closes it. The replaced hash tables of a Set would keep closed exchanges
+   * alive until the next full garbage collection.
+   */
+  readonly exchanges: (() => void)[]
   /** Resolves when the socket has closed. Only then does Node let go of its requests. */
   readonly freed: Promise<void>
   shed(): void
@@ -82,7 +85,7 @@ export function limitHttpServer<Request extends AnyRequest, Response extends Any
   const slots = createClientBudget(limits.maxConnections)
   const admit = (request: Request, response: Response, refusal?: number): void => {
     const connection = connections.get(connectionKey(request.socket))
-    const isOverLimit = request.httpVersionMajor < 2 && (connection?.exchanges.size ?? 0) >= maxPipelined
+    const isOverLimit = request.httpVersionMajor < 2 && (connection?.exchanges.length ?? 0) >= maxPipelined
     if (isOverLimit || connection?.account.hasBacklog()) connection?.shed()
     // Node parses the rest of its input unless the TLS socket or the session is destroyed too.
     if (!connection?.account.isOpen)
@@ -113,14 +116,14 @@ export function limitHttpServer<Request extends AnyRequest, Response extends Any
       isDestroyed = true
       if (connections.get(key) === connection) connections.delete(key)
       socket.destroy()
-      for (const close of connection.exchanges) close()
+      for (const close of [...connection.exchanges]) close()
       slot.close()
       slot.release(1)
       account.close()
       account.release(limits.connectionBytes)
     }
     const freed = new Promise<void>((resolve) => socket.on('close', () => resolve()))
-    const connection: TrackedConnection = { address, account, exchanges: new Set(), freed, shed, destroy }
+    const connection: TrackedConnection = { address, account, exchanges: [], freed, shed, destroy }
     connections.set(key, connection)
     socket.on('close', destroy)
     slot.take(1)
@@ -152,7 +155,10 @@ async function runExchange<Request extends AnyRequest, Response extends AnyRespo
   const { account, exchanges } = connection
   const { promise: closed, resolve } = Promise.withResolvers<void>()
   const close = (): void => {
-    exchanges.delete(close)
+    if (!exchange.isOpen) return
+    exchanges.splice(exchanges.indexOf(close), 1)
+    // An HTTP/2 stream lives until a full garbage collection, and its listeners would keep the exchange that long.
+    closing.off('close', close)
     exchange.isOpen = false
     resolve()
   }
@@ -165,9 +171,11 @@ async function runExchange<Request extends AnyRequest, Response extends AnyRespo
   }
   // Every body is read at once, because Node would buffer an unread one without a charge.
   const hasEnded = 'stream' in request && request.stream.endAfterHeaders
-  const body = hasEnded ? noBody : readBody(request, maxBodyBytes, reserve, closed)
+  // The buffer doubles as the body arrives, but not beyond the announced length.
+  const maxBytes = Math.min(maxBodyBytes, Number(request.headers['content-length']) || maxBodyBytes)
+  const body = hasEnded ? noBody : readBody(request, maxBytes, reserve, closed)
   const exchange = { request, response, connection, body, closed, isOpen: true, reserve }
-  exchanges.add(close)
+  exchanges.push(close)
   const closing: EventEmitter = 'stream' in request ? request.stream : response
   closing.on('close', close)
   // A header is kept both raw and parsed. `rawHeaders` of HTTP/2 includes the path.

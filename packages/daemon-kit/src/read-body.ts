@@ -17,7 +17,7 @@ export function readBody(
   let store: ArrayBuffer | undefined
   let length = 0
   const giveUp = (): void => {
-    request.off('data', append)
+    request.off('data', append).off('end', finish)
     resolve(undefined)
     // `transfer` frees the memory now, and not at a garbage collection.
     store?.transfer(0)
@@ -34,8 +34,8 @@ export function readBody(
     new Uint8Array(store).set(chunk, length)
     length = needed
   }
-  request.on('data', append)
-  request.on('end', () => resolve(store === undefined ? Buffer.alloc(0) : Buffer.from(store, 0, length)))
+  const finish = (): void => resolve(store === undefined ? Buffer.alloc(0) : Buffer.from(store, 0, length))
+  request.on('data', append).on('end', finish)
   void closed.then(giveUp)
   return promise
 }
