@@ -37,15 +37,21 @@ export async function flood(
   options: Flood,
   netns?: Netns,
 ): Promise<{ readonly statuses: readonly number[]; readonly grownMiB: number }> {
-  // This resets the peak to the current value: proc_pid_clear_refs(5).
-  for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, '5')
-  const before = pids.map(peakMiB)
+  const grownMiB = watchGrowth(pids)
   const client = {
     program: process.execPath,
     args: [join(import.meta.dirname, 'flood-child.ts'), JSON.stringify(options)],
   }
   const statuses = JSON.parse(await mustRun({ ...(netns?.inside(client) ?? client), timeoutMs: 120_000 }))
-  return { statuses, grownMiB: Math.max(...pids.map((pid, i) => peakMiB(pid) - (before[i] ?? 0))) }
+  return { statuses, grownMiB: grownMiB() }
+}
+
+/** Returns a function that gives the peak growth since this call, in MiB, of the process that grew most. */
+export function watchGrowth(pids: readonly number[]): () => number {
+  // This resets the peak to the current value: proc_pid_clear_refs(5).
+  for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, '5')
+  const before = pids.map(peakMiB)
+  return () => Math.max(...pids.map((pid, i) => peakMiB(pid) - (before[i] ?? 0)))
 }
 
 function peakMiB(pid: number): number {

@@ -14,7 +14,7 @@ import { createFakeCertificate } from './certificates/fake-certificate.ts'
 
 describe('the admission webhook', () => {
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-admission-'))
-  const [snapshot, waitForNewSecrets, warn] = [vi.fn(() => emptySnapshot), vi.fn(async () => false), vi.fn()]
+  const [snapshot, hasMissing, readMissing, warn] = [vi.fn(() => emptySnapshot), vi.fn(), vi.fn(), vi.fn()]
   const answered: string[] = []
   let open: Awaited<ReturnType<typeof serveAdmission>>
   /** Writes a new certificate and key, and returns the certificate's fingerprint. */
@@ -33,7 +33,7 @@ describe('the admission webhook', () => {
       certificateFile: join(dir, 'cert.pem'),
       keyFile: join(dir, 'key.pem'),
       snapshot,
-      waitForNewSecrets,
+      secretsForReview: () => ({ collection: emptySnapshot.secrets, hasMissing, readMissing }),
       controllerOptions: { watchWithoutClass: true },
       onIngressChecked: (outcome, namespace, name) => void answered.push(`${outcome} ${namespace}/${name}`),
       log: { ...createLog({ format: 'json', write: () => {} }), warn },
@@ -126,6 +126,34 @@ describe('the admission webhook', () => {
     expect((await ask(review('shop.example.org').replace('{', padding))).status).toBe(status)
   })
 
+  const withFields = (fields, oldFields) => {
+    const parsed = JSON.parse(review('shop.example.org'))
+    const { object } = parsed.request
+    const version = (more) => ({ ...object, ...more, metadata: { ...object.metadata, ...more.metadata } })
+    Object.assign(parsed.request, { object: version(fields), oldObject: oldFields && version(oldFields) })
+    return JSON.stringify(parsed)
+  }
+  const annotated = (bytes) => ({ metadata: { annotations: { a: 'x'.repeat(bytes - 1) } } })
+  const withTlsHosts = (count) => ({ spec: { tls: [{ hosts: Array(count).fill('a.test') }] } })
+
+  it.each([
+    ['256 KiB of annotations', 200, annotated(262_144)],
+    ['a byte more', 413, annotated(262_145)],
+    ['99,000 TLS hosts', 200, withTlsHosts(99_000)],
+    ['101,000 TLS hosts', 413, withTlsHosts(101_000)],
+    ['a previous version with 101,000 TLS hosts', 200, {}, withTlsHosts(101_000)],
+  ])('responds to an Ingress with %s with %i', async (_, status, fields, oldFields) => {
+    expect((await ask(withFields(fields, oldFields))).status).toBe(status)
+  })
+
+  it.each([
+    [253, 258],
+    [1e6, 2048],
+  ])('logs a rejected name of %i characters with %i', async (length, expected) => {
+    await ask(withFields({ metadata: { name: '!'.repeat(length) } }))
+    expect(warn.mock.lastCall[1].ingress.length).toBe(expected)
+  })
+
   it('answers 250 concurrent reviews from one address', async () => {
     const { promise, resolve } = Promise.withResolvers()
     let waiting = 0
@@ -134,7 +162,8 @@ describe('the admission webhook', () => {
       return promise
     }
     const body = review('shop.example.org').replace('{', `{"a":"${'x'.repeat(20_000)}",`)
-    await waitForNewSecrets.withImplementation(waitForAll, async () => {
+    for (let i = 0; i < 250; i++) hasMissing.mockReturnValueOnce(true)
+    await readMissing.withImplementation(waitForAll, async () => {
       const replies = await Promise.all(Array.from({ length: 250 }, () => ask(body)))
       expect(replies.map(({ status }) => status)).toEqual(Array(250).fill(200))
     })
@@ -160,7 +189,8 @@ describe('the admission webhook', () => {
     const backend = { service: { name: 'tea', port: { number: 80 } } }
     object.spec.rules[0].http = { paths: [{ path: '/', pathType: 'Prefix', backend }] }
     const rival = { ...object, metadata: { namespace: 'shop', name: 'earlier' } }
-    waitForNewSecrets.mockImplementationOnce(async () => Boolean(snapshot.mockReturnValueOnce(snapshotOf([rival]))))
+    hasMissing.mockReturnValueOnce(true)
+    readMissing.mockImplementationOnce(async () => snapshot.mockReturnValueOnce(snapshotOf([rival])))
     const isAllowed = async () => JSON.parse((await ask(JSON.stringify(asked))).text).response.allowed
     expect([await isAllowed(), await isAllowed()]).toEqual([false, true])
     expect(answered.slice(-2)).toEqual(['error shop/front', 'success shop/front'])

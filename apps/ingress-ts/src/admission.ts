@@ -17,9 +17,15 @@ import { createHttpBudget } from '@kubewire/daemon-kit/internal'
 import type { ClusterSnapshot, Ingress } from '@kubewire/kube-model'
 import { type GatewayRoute, gatewayGroup, withoutGatewayKinds } from '@kubewire/kube-model/gateway'
 import type { Admission, ExtendedOptions } from '@kubewire/nginx-gen'
-import { admitRoute, admitWithOwnershipCheck, type HostClaimant } from '@kubewire/nginx-gen/internal'
+import {
+  admitRoute,
+  admitWithOwnershipCheck,
+  type HostClaimant,
+  withTemporaryCaches,
+} from '@kubewire/nginx-gen/internal'
 import { merge } from 'rxjs'
 import { checkKeyMatchesCertificate } from './certificates/trust.ts'
+import type { ReviewSecrets } from './cluster/review-secrets.ts'
 import type { AdmissionCost } from './metrics/metrics.ts'
 
 /** The settings and dependencies of the webhook. */
@@ -35,11 +41,8 @@ export interface AdmissionWebhookOptions {
    * for. For example, another namespace may own one of them. Returns `undefined` if the object may use them all.
    */
   readonly ownershipError: (claimant: HostClaimant) => string | undefined
-  /**
-   * Secrets are fetched on demand, so a check may refer to some that are not cached yet. This waits for them, and
-   * resolves to true if there were any, in which case the check must be repeated.
-   */
-  readonly waitForNewSecrets: () => Promise<boolean>
+  /** Returns the Secrets for a new review. They replace those of `snapshot`, which would keep every name. */
+  readonly secretsForReview: () => ReviewSecrets
   readonly controllerOptions: Partial<ExtendedOptions>
   /** Called after each check of an Ingress, to update the metrics. */
   readonly onIngressChecked: (
@@ -56,6 +59,15 @@ const maxReviewBytes = 9 * 1024 * 1024 - 1
 // `{},` is three bytes of JSON, but about 64 once parsed, so the number of values is limited too.
 const maxReviewValues = 400_000
 const parsedValueBytes = 64
+/** The API server's limit for an object's annotations (apimachinery, `TotalAnnotationSizeLimitB`). */
+const maxAnnotationsLength = 256 * 1024
+/** An Ingress with as many hosts and paths as the controller serves has about 70,000. */
+const maxSpecValues = 100_000
+const objectTooLarge: EndpointReply = {
+  status: 413,
+  body: `expected at most ${maxAnnotationsLength} bytes of annotations, and ${maxSpecValues} values in spec\n`,
+}
+const maxLoggedLength = 2048
 /** Room for the largest review as bytes, as text and parsed. */
 const minBudgetBytes = 48 * 1024 * 1024
 
@@ -104,11 +116,11 @@ interface AdmissionReview {
 }
 
 async function answerReview(
-  { body, reserve }: EndpointRequest,
+  { body, reserve = () => true }: EndpointRequest,
   webhook: AdmissionWebhookOptions,
 ): Promise<EndpointReply> {
   const values = countJsonValues(body)
-  if (values > maxReviewValues || reserve?.(body.length + values * parsedValueBytes) === false)
+  if (values > maxReviewValues)
     return { status: 413, body: `expected an AdmissionReview with at most ${maxReviewValues} values\n` }
   const review = parseReview(body)
   const { uid, kind, object, oldObject } = review?.request ?? {}
@@ -116,14 +128,16 @@ async function answerReview(
   if (review === undefined || !hasRequest) {
     return { status: 400, body: 'expected an AdmissionReview with a request\n' }
   }
+  if (isTooLargeToCheck(object)) return objectTooLarge
   const isRoute = kind?.kind === 'HTTPRoute' || kind?.kind === 'GRPCRoute'
   if (isRoute && kind.group === gatewayGroup) {
     const route = { ...(object as GatewayRoute), kind: kind.kind }
     // The argument of `snapshot` only selects which Ingresses to include. There is none here, so pass an empty one.
+    const snapshot = { ...webhook.snapshot({}), secrets: webhook.secretsForReview().collection }
     return buildReviewResponse(
       review,
       uid,
-      admitRoute(webhook.snapshot({}), route, webhook.controllerOptions, webhook.ownershipError),
+      withTemporaryCaches(() => admitRoute(snapshot, route, webhook.controllerOptions, webhook.ownershipError)),
     )
   }
   if (kind?.kind !== 'Ingress' || kind.group !== 'networking.k8s.io') {
@@ -134,7 +148,11 @@ async function answerReview(
       configBytes: 0,
     })
   }
-  return buildReviewResponse(review, uid, await checkIngress(object, oldObject ?? undefined, webhook))
+  // An oversized Ingress that is already stored can be replaced by a smaller one.
+  const previous = oldObject && !isTooLargeToCheck(oldObject) ? oldObject : undefined
+  const parsedBytes = body.length + values * parsedValueBytes
+  const admission = await checkIngress(object, previous, webhook, { parsedBytes, reserve })
+  return buildReviewResponse(review, uid, admission)
 }
 
 /** Checks an Ingress against the other Ingresses of the cluster, updates the metrics, and logs a rejection. */
@@ -142,19 +160,25 @@ async function checkIngress(
   object: Ingress,
   previous: Ingress | undefined,
   webhook: AdmissionWebhookOptions,
+  { parsedBytes, reserve }: { readonly parsedBytes: number; readonly reserve: (bytes: number) => boolean },
 ): Promise<Admission> {
+  const { collection: secrets, hasMissing, readMissing } = webhook.secretsForReview()
   const admit = (): Admission =>
-    admitWithOwnershipCheck(
-      withoutGatewayKinds(webhook.snapshot(object)),
-      { ingress: object, previous },
-      webhook.controllerOptions,
-      webhook.ownershipError,
+    withTemporaryCaches(() =>
+      admitWithOwnershipCheck(
+        { ...withoutGatewayKinds(webhook.snapshot(object)), secrets },
+        { ingress: object, previous },
+        webhook.controllerOptions,
+        webhook.ownershipError,
+      ),
     )
   const startMs = systemClock.nowMs()
   let lastCheckStartMs = startMs
   let admission = admit()
-  // The first check may have looked up Secrets that were not cached yet. If so, check again now that they are.
-  if (await webhook.waitForNewSecrets()) {
+  // The first check may have looked up Secrets that are not cached. If so, read them and check again.
+  // Only a review that waits is charged for its parsed form, because the others are checked one at a time.
+  if (hasMissing() && reserve(parsedBytes)) {
+    await readMissing(reserve)
     lastCheckStartMs = systemClock.nowMs()
     admission = admit()
   }
@@ -168,10 +192,17 @@ async function checkIngress(
   })
   if (!admission.isAllowed)
     webhook.log.warn('the admission webhook rejected an Ingress', {
-      ingress: `${namespace}/${name}`,
-      reason: admission.message,
+      ingress: `${namespace}/${name}`.slice(0, maxLoggedLength),
+      reason: admission.message.slice(0, maxLoggedLength),
     })
   return admission
+}
+
+/** A check takes up to a hundred times the memory of the object's text, for example to parse a snippet. */
+function isTooLargeToCheck({ metadata, spec = {} }: Ingress): boolean {
+  const annotations = Object.entries(metadata?.annotations ?? {})
+  const annotationsLength = annotations.reduce((sum, [name, value]) => sum + name.length + String(value).length, 0)
+  return annotationsLength > maxAnnotationsLength || countJsonValues(JSON.stringify(spec)) > maxSpecValues
 }
 
 /** Returns an upper bound: every nested value follows one of these characters, which strings may contain too. */

@@ -263,7 +263,7 @@ async function startAdmissionWebhook(
     snapshot: (ingress) => pipeline.admissionSnapshot(ingress),
     // With `--host-ownership`, says why an object may not use its host names.
     ownershipError: (claimant) => pipeline.whyNotAdmitted(claimant),
-    waitForNewSecrets: clusterState.waitForNewSecrets,
+    secretsForReview: clusterState.secretsForReview,
     // This is a getter because the options change when IngressClasses become readable, or the extension changes.
     get controllerOptions() {
       return { ...pipeline.options.options, ...optionsOfExtension(pipeline.extension) }

@@ -44,6 +44,7 @@ export { readHostClaimants, translateCluster } from './generate/translate-cluste
 export { defaultSecurityLevel, securityLevelIn } from './language/encoding/security-level.ts'
 export { lua } from './language/syntax/node.ts'
 export { flattenDirectives, snippetDirectives } from './language/syntax/snippet.ts'
+export { withTemporaryCaches } from './language/syntax/text-cache.ts'
 export { coreRulesDifferenceFor } from './language/values/core-rules.ts'
 export { compilePattern } from './language/values/pattern.ts'
 export { bytesOf } from './language/values/values.ts'

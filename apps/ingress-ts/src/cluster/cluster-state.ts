@@ -42,6 +42,7 @@ import { mayListIngressClassesAtStartup, waitForIngressClassAccess } from './ing
 import { createLoggingInformer } from './logging-informer.ts'
 import { withLastMainConfigMap } from './main-config-map.ts'
 import { createReferencedSecrets } from './referenced-secrets.ts'
+import type { ReviewSecrets } from './review-secrets.ts'
 
 /** The scope of the watches, and their callbacks. */
 export interface ClusterStateOptions {
@@ -86,6 +87,8 @@ export interface ClusterState {
    * were any, in which case the caller should read the snapshot again.
    */
   waitForNewSecrets(): Promise<boolean>
+  /** Returns the Secrets for one admission review. Its lookups do not make a Secret referenced. */
+  secretsForReview(): ReviewSecrets
   /** Returns the referenced Secrets that have not been read yet. */
   unfetchedSecrets(): ReadonlySet<ObjectKey>
   /** Drops the cached Secrets that were unreferenced at both this call and the previous one. */
@@ -170,6 +173,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       ...gatewayObjects?.resourceVersions(),
     }),
     waitForNewSecrets: secrets.waitForNewSecrets,
+    secretsForReview: secrets.forReview,
     dropUnreferencedSecrets: secrets.dropUnreferenced,
     unfetchedSecrets: secrets.unreadKeys,
     synced: async () => {

@@ -29,8 +29,10 @@ export function createSecretFetcher(cluster: Cluster): SecretFetcher {
         path: resourcePath(Secrets, { namespace }),
         query: { fieldSelector: `metadata.name=${name}` },
       })
-      listOnlyNamespaces.add(namespace)
-      return list.items?.find((item) => item.metadata?.name === name)
+      const secret = list.items?.find((item) => item.metadata?.name === name)
+      // A list also succeeds in a namespace that a client of the webhook has made up.
+      if (secret !== undefined) listOnlyNamespaces.add(namespace)
+      return secret
     },
     forgetForbiddenGet: (namespace) => void listOnlyNamespaces.delete(namespace),
   }

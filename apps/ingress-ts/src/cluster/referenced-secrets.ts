@@ -12,6 +12,7 @@ import { type Observable, Subject } from 'rxjs'
 import { createSecretFetcher, type SecretFetcher } from './fetch-secret.ts'
 import { limitByNamespace } from './limit-parallel.ts'
 import { createLoggingInformer } from './logging-informer.ts'
+import { createReviewSecrets, type ReviewSecrets, type SecretSource } from './review-secrets.ts'
 import { type SecretMetadataWatch, watchSecretMetadata } from './secret-metadata.ts'
 import { countsAsMissing, type FailedSecretRead } from './unreadable-secret.ts'
 
@@ -37,6 +38,8 @@ export interface ReferencedSecrets {
    * @returns true if there were any, in which case the caller should repeat its lookups
    */
   waitForNewSecrets(): Promise<boolean>
+  /** Returns the Secrets for one admission review, whose lookups do not change the cache. */
+  forReview(): ReviewSecrets
   /** Returns the referenced Secrets that have not been read yet, and so must not be treated as missing. */
   unreadKeys(): ReadonlySet<ObjectKey>
   /** Drops the Secrets that were unreferenced at both this call and the previous one, and not looked up in between. */
@@ -85,6 +88,7 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
     },
     changes$: reader.changes.asObservable(),
     waitForNewSecrets: () => reader.waitForNewSecrets(),
+    forReview: createReviewSecrets(reader.reviewSource),
     dropUnreferenced: (isReferenced) => reader.dropUnreferenced(isReferenced),
     resourceVersion: () => reader.resourceVersion(),
     synced: () => reader.synced(),
@@ -97,6 +101,14 @@ class SecretReader {
   readonly entries = new Map<ObjectKey, SecretEntry>()
   readonly changes = new Subject<ObjectKey>()
   readonly unreadKeys = new Set<ObjectKey>()
+  readonly reviewSource: SecretSource = {
+    peek: (namespace, name) => {
+      if (!this.#mayRead(name, namespace)) return { secret: undefined }
+      const key = objectKey(namespace, name)
+      return this.unreadKeys.has(key) ? undefined : this.entries.get(key)
+    },
+    fetch: (namespace, name) => this.#fetcher.fetch(namespace, name),
+  }
   readonly #options: ReferencedSecretsOptions
   readonly #metadataWatch: SecretMetadataWatch
   readonly #timers = new Set<NodeJS.Timeout>()
@@ -130,10 +142,7 @@ class SecretReader {
 
   /** Returns the cached Secret, and starts fetching it if this is its first lookup. */
   lookUp(name: string, namespace: string): Secret | undefined {
-    const isWatched = this.#options.namespace === undefined || namespace === this.#options.namespace
-    // No Secret or namespace has a name such as `..`, and `resourcePath` throws for one.
-    const mayExist = [namespace, name].every((part) => /^\w/.test(part))
-    if (!mayExist || !isWatched) return undefined
+    if (!this.#mayRead(name, namespace)) return undefined
     const entry = this.entries.get(objectKey(namespace, name)) ?? this.#addEntry(name, namespace)
     entry.unreferencedSweeps = 0
     return entry.secret
@@ -177,6 +186,12 @@ class SecretReader {
     for (const timer of this.#timers) clearTimeout(timer)
     await Promise.all([this.#metadataWatch.close(), ...[...this.entries.values()].map(({ watch }) => watch?.close())])
     this.changes.complete()
+  }
+
+  #mayRead(name: string, namespace: string): boolean {
+    const isWatched = this.#options.namespace === undefined || namespace === this.#options.namespace
+    // No Secret or namespace has a longer name, or one such as `..`, for which `resourcePath` throws.
+    return isWatched && [namespace, name].every((part) => part.length <= 253 && /^\w/.test(part))
   }
 
   /** Switches between one watch per Secret and the metadata watch of all Secrets. */

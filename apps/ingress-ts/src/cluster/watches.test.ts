@@ -116,6 +116,67 @@ describe('the Secret cache', () => {
     expect(await read()).toBe(expected)
   })
 
+  const reviewOf = (secrets, names, reserve = () => true) => {
+    const { collection, hasMissing, readMissing } = secrets.forReview()
+    const lookUp = () => names.map((name) => collection.get(name, 'shop')?.data)
+    lookUp()
+    return hasMissing() ? readMissing(reserve).then(lookUp) : lookUp()
+  }
+  const madeUp = (length) => Array.from({ length }, (_, i) => `made-up-${i}`)
+
+  it.each([{}, { get: 403 }, { metadata: 403 }])(
+    'reads for a review, and keeps nothing, if %j is denied',
+    async (denied) => {
+      const { cluster, secrets } = await start(denied)
+      const [changes, watches] = [recorded(secrets.changes$), cluster.openWatches()]
+      expect(await reviewOf(secrets, ['tls', 'made-up'])).toEqual(['first', undefined])
+      await after()
+      expect([secrets.collection.size, changes, cluster.openWatches()]).toEqual([0, [], watches])
+    },
+  )
+
+  it('sends no request for a review that names a cached Secret or an impossible one', async () => {
+    const { cluster, secrets, read } = await start()
+    await read()
+    cluster.request.mockClear()
+    expect(await reviewOf(secrets, ['tls', '..', 'x'.repeat(254)])).toEqual(['first', undefined, undefined])
+    expect(cluster.request).not.toHaveBeenCalled()
+  })
+
+  it('stops reading for a review after two seconds, and holds up no other review or served Ingress', async () => {
+    const { cluster, secrets, read } = await start()
+    const respond = cluster.request.getMockImplementation()
+    cluster.request.mockImplementation((request) =>
+      new Promise((done) => setTimeout(done, 100)).then(() => respond(request)),
+    )
+    const [large, small] = [reviewOf(secrets, madeUp(5000)), reviewOf(secrets, ['other'])]
+    expect([await read(100), await isResolved(small, 100), await small]).toEqual(['first', true, ['private']])
+    expect(await isResolved(large, 1800)).toBe(true)
+    cluster.request.mockClear()
+    await after(60_000)
+    expect(cluster.request).not.toHaveBeenCalled()
+  })
+
+  it('charges a Secret to its review, and stops reading when the budget refuses it', async () => {
+    const { cluster, secrets } = await start()
+    const [first] = await reviewOf(secrets, ['tls', ...madeUp(5000)], (bytes) => bytes === 0)
+    await after()
+    expect([first, cluster.request.mock.calls.length < 100]).toEqual([undefined, true])
+  })
+
+  it.each([
+    ['tls', 3],
+    ['made-up', 4],
+  ])(
+    'remembers a forbidden GET only after finding a Secret: two reviews of %s send %i requests',
+    async (name, count) => {
+      const { cluster, secrets } = await start({ get: 403 })
+      await reviewOf(secrets, [name])
+      await reviewOf(secrets, [name])
+      expect(cluster.request).toHaveBeenCalledTimes(count)
+    },
+  )
+
   it('reads Secrets only by name, and only in the watched namespace', async () => {
     const { cluster, secrets, read } = await start({ get: 403, metadata: 403 }, 'shop')
     secrets.collection.get('tls', 'lab')

@@ -4,17 +4,15 @@
 import { isKeyValueBlock } from './directives.ts'
 import { raw } from './node.ts'
 import { type PlainNode, plainTree } from './plain.ts'
+import { createTextCache } from './text-cache.ts'
 
-const parseCache = new Map<string, readonly PlainNode[]>()
+const cached = createTextCache<readonly PlainNode[]>(10_000)
 
 /** Parses a snippet and returns its top-level directives. Results are cached. */
 export function snippetDirectives(text: string | undefined): readonly PlainNode[] {
   if (!text) return []
   // `raw` wraps the text as an unparsed node, which `plainTree` then parses.
-  const nodes = parseCache.get(text) ?? plainTree([raw(text)])
-  if (parseCache.size > 10_000) parseCache.clear()
-  parseCache.set(text, nodes)
-  return nodes
+  return cached(text, () => plainTree([raw(text)]))
 }
 
 /**

@@ -1,6 +1,7 @@
 // Compiles a PCRE pattern, such as a regex path of an Ingress, into a JavaScript `RegExp`. A `RegExp` backtracks
 // without a limit, so each pattern comes with a bound on its work, which callers must check before they run it.
 
+import { createTextCache } from '../syntax/text-cache.ts'
 import { createBacktrackingBound } from './backtracking.ts'
 import { translatePcre } from './pcre-source.ts'
 
@@ -15,17 +16,12 @@ export interface NativePattern {
   readonly worstCaseSteps: (length: number) => number
 }
 
-const cache = new Map<string, NativePattern>()
-const maxCached = 2000
+const cached = createTextCache<NativePattern>(2000)
 const unsupported: NativePattern = { regex: undefined, worstCaseSteps: () => Infinity }
 
 /** Compiles and caches a PCRE pattern. `ignoresCase` corresponds to nginx's `~*`. */
 export function compileNativePattern(pattern: string, ignoresCase: boolean): NativePattern {
-  const key = `${ignoresCase ? 'i' : ''}/${pattern}`
-  const compiled = cache.get(key) ?? compileUncached(pattern, ignoresCase)
-  if (cache.size > maxCached) cache.clear()
-  cache.set(key, compiled)
-  return compiled
+  return cached(`${ignoresCase ? 'i' : ''}/${pattern}`, () => compileUncached(pattern, ignoresCase))
 }
 
 function compileUncached(pattern: string, ignoresCase: boolean): NativePattern {
