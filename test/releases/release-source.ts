@@ -15,6 +15,8 @@ export function extractSource(commit: string, directory: string, paths: readonly
   execFileSync('tar', ['-x', '-C', directory], { input: execFileSync('git', words, { cwd: root, maxBuffer: 1e9 }) })
   for (const name of readdirSync(hoisted))
     if (name !== '@kubewire') symlinkSync(join(hoisted, name), join(modules, name))
+  // Its name up to 0.10.0.
+  symlinkSync(join(hoisted, '@prometheus-io/client'), join(modules, 'prom-client'))
   for (const name of readdirSync(join(directory, 'packages')))
     symlinkSync(join(directory, 'packages', name), join(modules, '@kubewire', name))
 }
