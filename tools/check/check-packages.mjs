@@ -66,9 +66,11 @@ function deadLinks(directory) {
 /** The modules that no entry imports, such as fixtures of tests, and those that are imported but not there. */
 function unreachedFiles(directory) {
   const { exports, bin = {} } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
-  const moduleOf = (file) => /^(?:\.\/)?(?:src|dist)\/(?!joined\/|cjs\/)(.*?)(?:\.d)?\.[jt]s(?:\.map)?$/.exec(file)?.[1]
+  const moduleOf = (file) =>
+    /^(?:\.\/)?(?:src|dist)\/(?!joined\/|cjs\/|bin\/)(.*?)(?:\.d)?\.[jt]s(?:\.map)?$/.exec(file)?.[1]
   const modulesOnly = Object.values(exports).map((entry) => (entry.default?.module ?? entry.module) || entry)
-  const entries = [...modulesOnly, ...Object.values(bin)]
+  // A launcher in dist/bin starts the module of its name.
+  const entries = [...modulesOnly, ...Object.values(bin).map((file) => file.replace('dist/bin/', 'dist/'))]
   const reached = new Set(entries.flatMap((file) => moduleOf(file) ?? []))
   const missing = []
   for (const name of reached) {
