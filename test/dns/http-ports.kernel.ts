@@ -1,5 +1,6 @@
 // No client of an HTTP port takes more than its share of kubeadm's memory limit, or locks out other clients.
 
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
@@ -19,9 +20,9 @@ const webConfig = `tls_server_config: { cert_file: cert, key_file: key }
 basic_auth_users: { ann: '$2b$04$sfrQq55REdlxw5yT/1H9see0lUeGUSuGjr5.PcoV8D15necGK1NcC' }`
 const authorization = `Basic ${btoa('ann:secret')}`
 
-async function start(workers = 1) {
+async function start(workers = 1, lines = '') {
   const { cert, key } = makeCertificate()
-  const zone = 'hosts {{dir}}/hosts\ntimeouts {\nidle 60s\n}'
+  const zone = `hosts {{dir}}/hosts test\n${lines}\ntimeouts {\nidle 60s\n}`
   const limit = `process.constrainedMemory=()=>${workers * 170 * 2 ** 20}`
   const world = await startDaemonWorld(
     `.:{{port}} {\nhealth :{{other0}}\nready :{{other1}}\nprometheus :{{other2}}\nwhoami\n}
@@ -71,6 +72,24 @@ describe.skipIf(process.platform !== 'linux')('under 170Mi', () => {
     expect(statuses).toEqual([200, 200, 200, 200])
     expect(grownMiB).toBeLessThan(60)
     expect((await world.ask('a.test.'))?.rcode).toBe('NOERROR')
+  })
+
+  it('answers a probe from an address that has abandoned 600 DoH queries to a silent upstream', async () => {
+    const silent = createSocket('udp4').bind(0, '127.0.0.1')
+    onTestFinished(() => void silent.close())
+    await once(silent, 'listening')
+    const { world, urls } = await start(1, `forward . 127.0.0.1:${silent.address().port} {\nprefer_udp\n}`)
+    const sessions = [0, 1, 2].map(() => connect(urls.DoH, { rejectUnauthorized: false }))
+    for (const [at, session] of sessions.entries()) {
+      for (let index = 0; index < 200; index++)
+        session.request({ ':path': pathFor(`${at}-${index}.example.`) }).on('error', () => {})
+      // The answer shows that the server has read the earlier requests.
+      await buffer(session.request({ ':path': pathFor('small.test.') }))
+    }
+    await Promise.all(sessions.map((session) => new Promise((resolve) => session.once('close', resolve).destroy())))
+    // The server sees the closed connections before this query.
+    await world.ask('a.test.')
+    expect((await world.get(world.others[0], '/health')).status).toBe(200)
   })
 
   it('counts the connections that it closes', async () => {

@@ -26,7 +26,7 @@ export interface ListenerServices {
   /** Catches and logs unexpected exceptions, so that the server keeps running. */
   readonly errorBoundary: ErrorBoundary
   readonly memoryLimits: MemoryLimits
-  readonly httpBudget: ClientBudget
+  readonly dohBudget: ClientBudget
   readonly inFlight: InFlightQueries
 }
 
@@ -43,7 +43,7 @@ const defaultHttpsConnections = 200
 export function createListenerHandler(
   fallbackQueryHandler: QueryHandler,
   queryHandlerAt: StreamListenerOptions['queryHandlerAt'],
-  { metrics, memoryLimits, httpBudget }: ListenerServices,
+  { metrics, memoryLimits, dohBudget }: ListenerServices,
 ): ListenerHandler {
   const { listener } = fallbackQueryHandler
   // COMPAT: without the `tls` plugin, a `tls://` or `https://` listener speaks plaintext, for use behind a proxy that
@@ -83,7 +83,7 @@ export function createListenerHandler(
     queryHandler: fallbackQueryHandler,
     clientAuthFingerprint,
     connectionLimits: connectionLimitsOf(maxConnections === 0 ? connectionLimit : maxConnections),
-    accept: createHttpsAcceptor(options, httpBudget, maxStreams, countStatus),
+    accept: createHttpsAcceptor(options, dohBudget, maxStreams, countStatus),
   }
 }
 

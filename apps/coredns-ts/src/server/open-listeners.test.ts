@@ -62,7 +62,7 @@ async function listen(text, limits = {}, backend = 'auto') {
     requestCounter: createRequestCounter(metrics),
     errorBoundary: createErrorBoundary(plainPorts()),
     memoryLimits: { ...divideMemory(), ...limits },
-    httpBudget: createHttpBudget({ limitBytes: 0, minBytes: limits.httpBytes ?? 2 ** 24 }),
+    dohBudget: createHttpBudget({ limitBytes: 0, minBytes: limits.httpBytes ?? 2 ** 24 }),
     inFlight: new InFlightQueries(),
   })
   onTestFinished(listeners.close)

@@ -25,8 +25,10 @@ import type { InstanceOptions } from './instance.ts'
 /** The process-wide services that every loaded configuration is started with. */
 export interface ProcessServices extends InstanceOptions {
   readonly errorBoundary: ErrorBoundary
-  /** Bounds the memory of all HTTP clients: those of DNS over HTTPS, health, readiness and metrics. */
+  /** Bounds the memory of all clients of health, readiness and metrics. */
   readonly httpBudget: ClientBudget
+  /** That of DNS over HTTPS is separate, so that queries that wait for an upstream cannot close a probe. */
+  readonly dohBudget: ClientBudget
   /** Returns all metrics of this process in the Prometheus text format. */
   metricsText(): Promise<string>
 }
@@ -64,6 +66,7 @@ export function createProcessServices(options: DnsServeOptions, isReloadFailing:
     // Split this process's share of the memory limit among caches, waiting queries and connections.
     memoryLimits: divideMemory(limitBytes),
     httpBudget: createHttpBudget({ limitBytes }),
+    dohBudget: createHttpBudget({ limitBytes }),
     leaseClusters: createSharedClusters(options, metrics, errorBoundary, createApiSilenceMetric(processMetrics)),
     metricsText: async () => {
       metrics.set('kubewire_dns_reload_failing', [], Number(isReloadFailing()))
