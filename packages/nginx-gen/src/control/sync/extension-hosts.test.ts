@@ -12,7 +12,7 @@ import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
 import { directive } from '../../language/syntax/node.ts'
 import { oneOf } from '../../language/values/values.ts'
-import { inServer } from '../../read/model/placed-output.ts'
+import { at, inServer } from '../../read/model/placed-output.ts'
 
 /** `staff-only` protects a host. The function `step` throws for `vpn`, and for any value with `keep-alive: 66`. */
 function staffExtension(step, scope) {
@@ -26,7 +26,11 @@ function staffExtension(step, scope) {
     name: 'staff',
     annotations: [staffOnly],
     resolve: (read, context) => check('resolve', read(staffOnly), context),
-    render: (name, context) => check('render', name, context) && inServer(directive('deny', '192.0.2.99')),
+    render: (name, context) =>
+      check('render', name, context) && [
+        inServer(directive('deny', '192.0.2.99')),
+        at('variables', directive('set', '$staff', 'yes')),
+      ],
   }
   return { file: 'staff.mjs', families: [family] }
 }
@@ -64,6 +68,7 @@ describe.each(['resolve', 'render'])('with an extension that throws in %s', (ste
     ['the scope location', [admin('vpn'), shop()], { scope: 'location' }, []],
     ['another annotation that nginx rejects', [admin('office', rejectedByNginx), shop()], {}, [host]],
     ['a rejected Ingress without the annotation', [admin('', { ...login, ...rejectedByNginx }), shop()], {}, []],
+    ['a rejected Ingress with a blank value', [admin(' ', rejectedByNginx), shop()], {}, []],
     ['a canary', [admin('vpn', { canary: 'true' }, { path: '/shop' }), shop()], {}, []],
     ["another namespace's host", [late({ host: [host, otherHost] }), shop()], owned, [otherHost]],
     ['a default backend', [ruleless, shop({}, { host: '' })], {}, ['_']],
@@ -129,5 +134,6 @@ describe('an Ingress whose paths answer 503', () => {
   it('keeps protecting its host if another annotation is the cause', async () => {
     const world = await start('', [admin('office', { 'allowlist-source-range': 'nonsense' }), shop()])
     expect([closedHosts(world), world.nginx.text.includes('deny 192.0.2.99;')]).toEqual([[], true])
+    expect(world.nginx.text).toContain('set $staff yes;')
   })
 })

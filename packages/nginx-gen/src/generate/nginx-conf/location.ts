@@ -106,7 +106,8 @@ function renderDeniedSettings(location: Location, server: Server, render: Render
   // The other Ingresses of the host are still served, so an extension's protection of the host stays.
   const ofHost = renderHostProtections(context, render.model.options)
   const hostRedirects = outputs.filter((output) => output.kind === 'host-redirect')
-  const logs = outputs.flatMap((output) => (output.kind === 'location' && output.slot === 'logs' ? output.nodes : []))
+  const inSection = (section: string, from: typeof outputs): readonly ConfigNode[] =>
+    from.flatMap((output) => (output.kind === 'location' && output.slot === section ? output.nodes : []))
   // The snippet's error page could pass the requests of a closed version to a backend. nginx never generates status
   // 306.
   const cancelsErrorPages =
@@ -114,7 +115,9 @@ function renderDeniedSettings(location: Location, server: Server, render: Render
     snippetDirectives(server.snippet).some(({ name, args }) => name === 'error_page' && args.includes('503'))
   return {
     body: [
-      ...logs,
+      // nginx rejects a variable that no location sets, and the protection of the host may read one.
+      ...inSection('variables', ofHost),
+      ...inSection('logs', outputs),
       ...(cancelsErrorPages ? [directive('error_page', 306, '/')] : []),
       ...renderHsts(location, server, render),
       ...renderDefaultBodyLimit(render),

@@ -70,7 +70,7 @@ function listExtensionHostProtections(
 ): readonly DeclaredProtection[] {
   return extraFamilies
     .flatMap(({ annotations }) => annotations.filter(protectsHosts))
-    .flatMap(({ names }) => names.filter((name) => texts.has(name)))
+    .flatMap(({ names }) => names.filter((name) => Boolean(texts.get(name))))
     .map((kind) => ({ kind, isCertain: false, ofHost: 'extension' }))
 }
 
