@@ -13,7 +13,7 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   readonly scripts: { readonly [name: string]: string }
 }
 /** Words of pnpm itself. */
-const pnpmWords = new Set(['install', 'exec', 'pack', 'publish', '--dir'])
+const pnpmWords = new Set(['add', 'install', 'exec', 'pack', 'publish', '--dir'])
 
 const pages = [
   ...['README.md', 'CONTRIBUTING.md', 'SECURITY.md'],
