@@ -34,6 +34,7 @@ const exceptions = [
     'the messages are those of kustomize and Helm',
   ],
   [/values\/pattern/, 'its subject is that of a regex'],
+  [/transport\/go-trust/, 'the messages are those of OpenSSL'],
 ]
 
 it.each(['/port/.test(error.message)', "what.startsWith('unknown')", "step.what === 'passes on'"])(
