@@ -37,7 +37,7 @@ func main() {
 	kubeconfig := flag.String("kubeconfig", "", "kubeconfig of the controllers")
 	flag.Parse()
 	if server.ListenPort != 0 {
-		log.Fatal(server.Listen(logs.Log))
+		log.Fatal(server.Listen(context.Background(), logs.Log))
 	}
 	log.Fatal(runControllers(*kubeconfig))
 }
