@@ -45,7 +45,7 @@ spec:
           readinessProbe:
             httpGet: { path: /ready, port: 8181 }
           resources:
-            requests: { cpu: 100m, memory: 96Mi }
+            requests: { cpu: 100m, memory: 112Mi }
             limits: { memory: 256Mi }
           securityContext:
             allowPrivilegeEscalation: false

@@ -94,7 +94,7 @@ tolerations:
 resources:
   requests:
     cpu: 100m
-    memory: 96Mi
+    memory: 112Mi
   limits:
     memory: 256Mi
 # -- Pod affinity. Templates are expanded.
