@@ -2,10 +2,11 @@
 // reason, so that the runner reports it instead of passing over it.
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { basename, dirname, join, relative } from 'node:path'
+import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
 import type { Area, CaseFile } from './area.ts'
+import { buildInjectionCases } from './ingress/injection-cases.ts'
 
 /** What a search found: cases in order of their paths, and files that are none. */
 export interface FoundCases {
@@ -19,6 +20,11 @@ export interface FoundCases {
 }
 
 const casesDir = join(dirname(fileURLToPath(import.meta.url)), 'cases')
+
+/** The cases that are built from a table, by the path that a file of theirs would have. */
+const generated = new Map(
+  [...buildInjectionCases()].map(([name, data]) => [join(casesDir, `ingress/${name}.yaml`), data]),
+)
 
 /** By text. Parsing all cases takes ten seconds, and several test files of one process read them. */
 const parsed = new Map<string, unknown>()
@@ -44,6 +50,11 @@ function casesIn(dir: string, suite?: string): FoundCases {
   const paths = readdirSync(dir, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name))
+    .concat(
+      [...generated.keys()]
+        .filter((path) => path.startsWith(resolve(dir) + sep))
+        .map((path) => join(dir, relative(dir, path))),
+    )
     .sort()
   return readCases(paths, (path) => suite ?? (relative(dir, dirname(path)) || basename(dir)))
 }
@@ -53,7 +64,7 @@ function readCases(paths: readonly string[], suiteOf: (path: string) => string):
   const broken: FoundCases['broken'][number][] = []
   for (const path of paths) {
     const file = { path, suite: suiteOf(path), name: basename(path).replace(/\.ya?ml$/, '') }
-    const data = readYaml(path)
+    const data = structuredClone(generated.get(resolve(path))) ?? readYaml(path)
     if (typeof data === 'string') broken.push({ ...file, reason: data })
     else cases.push({ ...file, data })
   }
