@@ -1,4 +1,5 @@
 // The search for another mode's rules, and their removal, on a node where nft can never finish reading the chains.
+// iptables-restore must finish between two commits, which are 25 ms apart, so this file runs in the `timed` stage.
 
 import { describe, expect, it } from 'vitest'
 import { whyNoProxy } from '../harness/guards.ts'

@@ -26,16 +26,19 @@ it('starts the unit stage after the checks, except in the quick run', () => {
   const quick = [...mainJobs, 'test/ingress/lua-access.kernel.ts', 'test/ingress/lua-and-simulator.kernel.ts']
   const unitStage = (files) => planStages({ unit, kernel: files }, read, { cores: 2, ownNetwork: true })[0]
   expect(unitStage(quick)).toMatchObject({ name: 'unit', maxWorkers: 2, after: ['programs'] })
+  const [, , , kernelStage] = planStages({ unit, kernel: quick, hasChecks: true }, read, { cores: 2, ownNetwork: true })
+  expect(kernelStage).toMatchObject({ name: 'kernel', after: ['programs'] })
   expect(unitStage(kernel)).toMatchObject({ name: 'unit', maxWorkers: 2, after: ['programs', 'checks'] })
 })
 
 it.each([
-  [2, ['programs', 'checks', 'packages']],
-  [4, ['programs', 'checks']],
-])('in a full run on %d cores, starts the unit stage after %j', (cores, after) => {
+  [2, ['checks', 'packages'], ['checks', 'unit', 'isolated', 'packages']],
+  [4, ['checks'], []],
+])('in a full run on %d cores, starts the unit stage after %j, and the kernel stage after %j', (cores, ...before) => {
   const many = Array.from({ length: 20 }, (_, index) => `test/${index}.kernel.ts`)
-  const [unitStage] = planStages({ unit, kernel: many, hasChecks: true }, read, { cores, ownNetwork: true })
-  expect(unitStage).toMatchObject({ name: 'unit', after })
+  const stages = planStages({ unit, kernel: many, hasChecks: true }, read, { cores, ownNetwork: true })
+  const after = ['unit', 'kernel'].map((name) => stages.find((stage) => stage.name === name).after)
+  expect(after).toEqual(before.map((names) => ['programs', ...names]))
 })
 
 it('runs the tests of the packages in parallel if the checks have packed the tarballs', () => {
