@@ -1,5 +1,7 @@
 // Stops with one line on a Node that is too old. It runs before any other file is parsed, so it uses no newer syntax.
 {
+  // A bundle may declare a `process` of its own, as RxJS does.
+  const { process } = globalThis
   const [major, minor] = process.versions.node.split('.').map(Number)
   if (major < 26 || (major === 26 && minor < 9)) {
     console.error(

@@ -1,18 +1,9 @@
 // What one answer costs without a socket: ready bytes, the ordinary way, and dns-packet's decode and encode of the same, in
 // alternation; and what one changed slice costs in clusters of several sizes. CPU of this process.
 
-import {
-  createDnsServer,
-  createZoneIndex,
-  decodeQuery,
-  encodeQuery,
-  encodeReply,
-  HotAnswers,
-  plainPorts,
-  queryOf,
-  rrType,
-} from '@kubewire/dns-core'
+import { createDnsServer, plainPorts, queryOf, rrType } from '@kubewire/dns-core'
 import { noSurroundings, serverPlans } from '@kubewire/dns-core/corefile'
+import { createZoneIndex, decodeQuery, encodeQuery, encodeReply, HotAnswers } from '@kubewire/dns-core/internal'
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { type Answer, decode, encode } from 'dns-packet'

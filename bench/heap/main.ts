@@ -1,6 +1,6 @@
 // Prints the live heap that one subject needs for a Service with ten endpoints. It uses only released exports.
 
-import { createZoneIndex } from '@kubewire/dns-core'
+import { createZoneIndex } from '@kubewire/dns-core/internal'
 import { createStore } from '@kubewire/informer'
 import { createRulesetBuilder, proxyOptions } from '@kubewire/iptables-gen'
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'

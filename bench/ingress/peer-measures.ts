@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ingressFlags } from '@kubewire/nginx-gen'
+import { ingressFlags } from '@kubewire/nginx-gen/internal'
 import { ingressArgs } from '../../test/harness/ingress-launch.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
 import { median } from '../median.ts'

@@ -12,8 +12,8 @@
 //
 // In a `-busy` case, another program also commits to nftables four times a second.
 //
-// For docs/performance.md, each program has a run of its own, and kube-proxy-ts writes the earlier rules for both. The
-// page shows the best and the worst figure of all cases and both IP families.
+// kube-proxy-ts writes the earlier rules for both programs. docs/performance.md shows the slower IP family of
+// `--programs kube-proxy-ts,kube-proxy --cases new,switch,restart-busy --limit 60`.
 //
 // `pnpm bench:proxy delay [OPTION…]` prints a Markdown table, row by row. The first three options take lists with commas.
 //

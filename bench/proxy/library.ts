@@ -2,15 +2,8 @@
 // and one change among many.
 
 import { hash } from 'node:crypto'
-import {
-  createRulesetBuilder,
-  emptyRuleset,
-  endpointChain,
-  planRestore,
-  printStep,
-  printStepParts,
-  proxyOptions,
-} from '@kubewire/iptables-gen'
+import { createRulesetBuilder, emptyRuleset, planRestore, printStep, proxyOptions } from '@kubewire/iptables-gen'
+import { endpointChain, printStepParts } from '@kubewire/iptables-gen/internal'
 import { snapshotOf } from '@kubewire/kube-model'
 import { median } from '../median.ts'
 import { measureCText } from './c-text.ts'

@@ -1,7 +1,7 @@
 // Ingresses of the class nginx on ports 8080 and 8443: informers → generateNginx → stock nginx, in the directory ./site.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { coalesce, createInformer, type KubeObject } from '@kubewire/informer'
 import { connectCluster } from '@kubewire/informer/connect'
 import { ConfigMaps, EndpointSlices, IngressClasses, Ingresses, Secrets, Services } from '@kubewire/informer/resources'
@@ -25,6 +25,9 @@ function sync(): void {
   for (const problem of site.problems) console.warn(printProblem(problem))
   mkdirSync('site', { recursive: true })
   for (const { name, content, mode } of site.files) writeFileSync(`site/${name}`, content, { mode })
+  // A replaced certificate gets a new file name, and the old file has a private key.
+  for (const name of globSync('*.pem', { cwd: 'site' }))
+    if (!site.files.some((file) => file.name === name)) rmSync(`site/${name}`)
   execFileSync('nginx', [...args, '-tq'])
   if (!nginx?.kill('SIGHUP')) nginx = spawn('nginx', args, { stdio: 'inherit' })
 }

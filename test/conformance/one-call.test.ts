@@ -3,17 +3,13 @@
 
 import { createResolver } from '@kubewire/dns-core'
 import { fillCorefile, questionBytes, readReply, runDnsCase } from '@kubewire/dns-core/cases'
-import { buildNftTable, buildRuleset, generateRules, planNftLoad, printSave } from '@kubewire/iptables-gen'
+import { buildNftTable, buildRuleset, generateRules, printSave } from '@kubewire/iptables-gen'
 import { configureCase, familiesOf, nodeOf } from '@kubewire/iptables-gen/cases'
+import { planNftLoad } from '@kubewire/iptables-gen/internal'
 import { parseCidr, snapshotOf } from '@kubewire/kube-model'
-import {
-  controllerOptionsOfArgs,
-  generateNginx,
-  parseConfig,
-  sourceTree,
-  translateIngresses,
-} from '@kubewire/nginx-gen'
+import { controllerOptionsOfArgs, generateNginx, parseConfig, translateIngresses } from '@kubewire/nginx-gen'
 import { createObjectCompleter, fillPlaceholders, simulateProbe } from '@kubewire/nginx-gen/cases'
+import { sourceTree } from '@kubewire/nginx-gen/internal'
 import { describe, expect, it } from 'vitest'
 import { loadArea } from './area-table.ts'
 import { casesOfArea } from './find-cases.ts'

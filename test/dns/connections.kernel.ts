@@ -2,7 +2,8 @@
 
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { encodeQuery, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type DaemonWorld, eventually, startDaemonWorld } from './daemon-world.ts'
 import { frame, readIds } from './frames.ts'

@@ -3,8 +3,9 @@
 
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { encodeQuery, metricDefinitions, printRecord, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
 import type { SeenReply } from '@kubewire/dns-core/cases'
+import { encodeQuery, metricDefinitions, printRecord } from '@kubewire/dns-core/internal'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import type { MiniApiServer } from '@kubewire/mini-apiserver'

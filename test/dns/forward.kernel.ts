@@ -1,7 +1,7 @@
 // The forward plugin against DNS servers that are not ours, alive and dead, over every transport.
 
-import { printRecord } from '@kubewire/dns-core'
 import type { SeenReply } from '@kubewire/dns-core/cases'
+import { printRecord } from '@kubewire/dns-core/internal'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type DaemonWorld, eventually, freePorts, startDaemonWorld } from './daemon-world.ts'
 import {

@@ -1,6 +1,7 @@
 // What the fuzzer sends to the daemon: queries, upstream responses and API objects, valid and broken.
 
-import { encodeQuery, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { seeded } from '../differential/seeded.ts'

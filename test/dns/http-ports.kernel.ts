@@ -5,9 +5,10 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
 import { buffer } from 'node:stream/consumers'
-import { decodeMessage, encodeQuery, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
+import { decodeMessage, encodeQuery } from '@kubewire/dns-core/internal'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { bodyLoads, commonLoads, flood, streamLoads } from '../harness/flood.ts'
+import { bodyLoads, commonLoads, flood, imitateMemoryLimit, streamLoads } from '../harness/flood.ts'
 import { startDaemonWorld } from './daemon-world.ts'
 import { makeCertificate } from './other-servers.ts'
 
@@ -23,7 +24,6 @@ const authorization = `Basic ${btoa('ann:secret')}`
 async function start(workers = 1, lines = '') {
   const { cert, key } = makeCertificate()
   const zone = `hosts {{dir}}/hosts test\n${lines}\ntimeouts {\nidle 60s\n}`
-  const limit = `process.constrainedMemory=()=>${workers * 170 * 2 ** 20}`
   const world = await startDaemonWorld(
     `.:{{port}} {\nhealth :{{other0}}\nready :{{other1}}\nprometheus :{{other2}}\nwhoami\n}
 https://.:{{other3}} {\ntls {{dir}}/cert {{dir}}/key\n${zone}\n}
@@ -33,7 +33,7 @@ other.test:{{port}} {\nprometheus :{{other5}} {\ntls {{dir}}/web.yaml\n}\n}`,
       files: { cert, key, hosts, 'web.yaml': webConfig },
       args: workers > 1 ? ['-workers', String(workers)] : [],
       // The image's setting for the young generation.
-      env: { NODE_OPTIONS: `--max-semi-space-size=4 --import=data:text/javascript,${limit}` },
+      env: { NODE_OPTIONS: `--max-semi-space-size=4 ${imitateMemoryLimit(workers * 170)}` },
     },
   )
   onTestFinished(world.close)

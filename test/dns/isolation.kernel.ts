@@ -1,7 +1,8 @@
 // A silent upstream beside a healthy one, on real sockets and with the shares of kubeadm's memory limit.
 
 import { createSocket } from 'node:dgram'
-import { encodeQuery, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import { service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { startDaemonWorld } from './daemon-world.ts'

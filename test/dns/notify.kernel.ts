@@ -3,8 +3,9 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { encodeQuery, queryOf, rrType } from '@kubewire/dns-core'
+import { queryOf, rrType } from '@kubewire/dns-core'
 import { readReply } from '@kubewire/dns-core/cases'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import { expect, it, onTestFinished } from 'vitest'
 import { askOverUdp } from '../conformance/dns/ask.ts'
 import { pollUntil } from '../harness/poll.ts'

@@ -3,7 +3,7 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { printRecord } from '@kubewire/dns-core'
+import { printRecord } from '@kubewire/dns-core/internal'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { startDaemonWorld } from './daemon-world.ts'

@@ -2,7 +2,8 @@
 
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { encodeQuery, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import { expect, it, onTestFinished } from 'vitest'
 import { startDaemonWorld } from './daemon-world.ts'
 import { frame } from './frames.ts'

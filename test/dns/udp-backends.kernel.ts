@@ -2,7 +2,8 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { encodeQuery, type Query, queryOf, rrType } from '@kubewire/dns-core'
+import { type Query, queryOf, rrType } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

@@ -57,3 +57,11 @@ export function watchGrowth(pids: readonly number[]): () => number {
 function peakMiB(pid: number): number {
   return Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024)
 }
+
+/**
+ * Returns the NODE_OPTIONS that imitate a memory limit of up to 512 MiB. V8 collects garbage sooner if its old generation
+ * is small, and under such a limit Node gives it 256 MiB.
+ */
+export function imitateMemoryLimit(limitMiB: number): string {
+  return `--max-old-space-size=256 --import=data:text/javascript,process.constrainedMemory=()=>${limitMiB * 2 ** 20}`
+}

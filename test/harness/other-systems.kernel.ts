@@ -32,7 +32,9 @@ const systems = [
       program version-manager 'name=$1; shift; exec "$(dirname "$0")/versions/$name" "$@"'
       for name in helm kubectl; do program $name "exec version-manager $name"' "$@"'; done`,
     files: ['environment-files.test'],
-    outcomes: ['passed'],
+    // One test for each program. The others count as skipped.
+    flags: ['-t', 'the digest of .?(an overlay|a chart).? follows'],
+    outcomes: ['passed', 'skipped'],
   },
   {
     name: 'an nginx without modules',
@@ -50,7 +52,7 @@ const systems = [
 
 it.skipIf((whyNoIngress() ?? whyNoOriginals('helm', 'kubectl')) !== undefined).each(systems)(
   'no test fails with $name',
-  async ({ setUp, files, outcomes }) => {
+  async ({ setUp, files, flags = [], outcomes }) => {
     const scratch = mkdtempSync(join(tmpdir(), 'kwtest-system-'))
     onTestFinished(() => rmSync(scratch, { recursive: true }))
     const script = `scratch=$0; PATH=$scratch:$PATH
@@ -70,6 +72,7 @@ it.skipIf((whyNoIngress() ?? whyNoOriginals('helm', 'kubectl')) !== undefined).e
         script,
         scratch,
         ...files,
+        ...flags,
       ],
       timeoutMs: 170_000,
     })

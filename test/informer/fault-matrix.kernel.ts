@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { faults } from './faults.ts'
 import { createMiniServer, type MiniServer } from './mini-world.ts'
@@ -161,13 +163,18 @@ describe.each(['HTTP/1.1', 'HTTP/2'])('over %s', (protocol) => {
           while (world.proxy.requests.length === requests) await pause(0)
         }
       }
+      setFlagsFromString('--expose-gc')
+      const retainedBytes = (): number => {
+        runInNewContext('gc')()
+        return process.memoryUsage().heapUsed
+      }
       await reconnect(200)
-      const before = { heap: process.memoryUsage().heapUsed, sockets: world.proxy.openSockets }
+      const before = { heap: retainedBytes(), sockets: world.proxy.openSockets }
       await reconnect(1800)
-      const growth = process.memoryUsage().heapUsed - before.heap
+      const growth = retainedBytes() - before.heap
       await world.settled()
-      // Without a forced collection garbage counts too; a leak of a kilobyte per reconnect would be seen all the same.
-      expect(growth).toBeLessThan(64 * 2 ** 20)
+      // Compiled code and the proxy's list of requests take under 2 MiB.
+      expect(growth).toBeLessThan(8 * 2 ** 20)
       expect(world.proxy.openSockets).toBeLessThanOrEqual(before.sockets + 2)
       world.checkEvents()
       await world.close()

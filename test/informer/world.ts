@@ -4,12 +4,12 @@
 import type { Cluster } from '@kubewire/informer'
 import {
   createInformer,
-  exponentialBackoff,
   type Informer,
   type InformerEvent,
   type WatchError,
   type WatchResourceOptions,
 } from '@kubewire/informer'
+import { exponentialBackoff } from '@kubewire/informer/internal'
 import { connectKubeconfig } from '@kubewire/informer/kubeconfig'
 import { ConfigMaps } from '@kubewire/informer/resources'
 import { type ConfigMap, deepEqual } from '@kubewire/kube-model'

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { ingress } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { makePair } from '../deploy/canaries.ts'
-import { bodyLoads, commonLoads, flood, watchGrowth } from '../harness/flood.ts'
+import { bodyLoads, commonLoads, flood, imitateMemoryLimit, watchGrowth } from '../harness/flood.ts'
 import { whyNoIngress } from '../harness/guards.ts'
 import { startWorld } from './world.ts'
 
@@ -27,7 +27,6 @@ describe.skipIf(whyNoIngress() !== undefined)('under 256Mi', () => {
     const pair = makePair('localhost')
     const data = { 'tls.crt': base64(pair.cert), 'tls.key': base64(pair.key) }
     for (const [name, text] of Object.entries(pair)) writeFileSync(join(dir, name), text)
-    const limit = `process.constrainedMemory=()=>${256 * 2 ** 20}`
     world = await startWorld({
       label: 'http-ports',
       objects: ['real-0'].map((name) => ({
@@ -43,7 +42,7 @@ describe.skipIf(whyNoIngress() !== undefined)('under 256Mi', () => {
         `--validating-webhook-key=${dir}/key`,
       ],
       // The image's setting for the young generation.
-      env: { NODE_OPTIONS: `--max-semi-space-size=2 --import=data:text/javascript,${limit}` },
+      env: { NODE_OPTIONS: `--max-semi-space-size=2 ${imitateMemoryLimit(256)}` },
     })
   })
   afterAll(async () => {

@@ -1,8 +1,8 @@
 // The Lua that decides who gets in and which namespace gets a host, as tables.
 
 import { snapshotOf } from '@kubewire/kube-model'
-import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
-import { evaluateAddressLists } from '@kubewire/nginx-gen/internal'
+import { translateIngresses } from '@kubewire/nginx-gen'
+import { evaluateAddressLists, renderRouted } from '@kubewire/nginx-gen/internal'
 import { describe, expect, it } from 'vitest'
 import { gateway, gatewayApi, ingress, route, service, times } from './lab/objects.ts'
 import { luaRequests, luaValue, routeInLua } from './lua-router.ts'

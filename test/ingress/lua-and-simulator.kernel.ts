@@ -1,7 +1,8 @@
 // One table of requests through canary.lua in nginx, and through the simulator's copy of it.
 import { createHash } from 'node:crypto'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import { dynamicData, servingBackends } from '@kubewire/nginx-gen'
+import { servingBackends } from '@kubewire/nginx-gen'
+import { dynamicData } from '@kubewire/nginx-gen/internal'
 import { ingressOf } from '@kubewire/nginx-gen/testing'
 import { expect, it } from 'vitest'
 import { hasLua, runLua } from './run-lua.ts'

@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs'
-import { luaFiles } from '@kubewire/nginx-gen'
+import { luaFiles } from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 
 it('the manifest of nginx-gen lists every Lua file', () => {

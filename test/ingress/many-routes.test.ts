@@ -1,9 +1,9 @@
 // Many routes on one hostname, whose entry is split into parts: the steps that route-parts.kernel.ts takes on nginx.
 
 import { snapshotOf } from '@kubewire/kube-model'
-import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
+import { translateIngresses } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { allDynamicData, Pipeline } from '@kubewire/nginx-gen/internal'
+import { allDynamicData, Pipeline, renderRouted } from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 import { manyHost, manyRouteSteps } from './lab/many-routes.ts'
 import { route } from './lab/objects.ts'

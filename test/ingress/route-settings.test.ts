@@ -3,8 +3,15 @@
 
 import { readFileSync } from 'node:fs'
 import { snapshotOf } from '@kubewire/kube-model'
-import { parseSettings, renderRouted, settings, sourceTree, translateIngresses } from '@kubewire/nginx-gen'
-import { httpDirectives, routeExceptions } from '@kubewire/nginx-gen/internal'
+import { translateIngresses } from '@kubewire/nginx-gen'
+import {
+  httpDirectives,
+  parseSettings,
+  renderRouted,
+  routeExceptions,
+  settings,
+  sourceTree,
+} from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 import { configMap, ingress, route } from './lab/objects.ts'
 import { around, options } from './lab/one-gateway.ts'

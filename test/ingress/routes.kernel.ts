@@ -8,17 +8,14 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { snapshotOf } from '@kubewire/kube-model'
 import {
-  backendTexts,
   type ConfigTree,
-  kubewireLua,
-  lookupIn,
   type Model,
   printConfig,
   renderConfig,
-  renderRouted,
   simulateRequest,
   translateIngresses,
 } from '@kubewire/nginx-gen'
+import { backendTexts, kubewireLua, lookupIn, renderRouted } from '@kubewire/nginx-gen/internal'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startDaemon } from '../harness/daemon.ts'
 import { startEchoServer } from '../harness/echo-process.ts'

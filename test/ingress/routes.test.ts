@@ -8,12 +8,16 @@ import {
   modelLua,
   renderConfig,
   type SimulatedRequest,
-  simulateSource,
-  sourceTree,
   type Trace,
   translateIngresses,
 } from '@kubewire/nginx-gen'
-import { type Decision, decideRequest, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import {
+  type Decision,
+  decideRequest,
+  simulateIngressesOnly,
+  simulateSource,
+  sourceTree,
+} from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 import { createRandom, randomObjects, randomRequests } from './random-world.ts'
 

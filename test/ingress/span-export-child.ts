@@ -1,7 +1,7 @@
 // Exports one span with the default settings, and prints the result. Vitest cannot load the OpenTelemetry packages.
 
 import { createLog } from '@kubewire/daemon-kit'
-import { parseSettings } from '@kubewire/nginx-gen'
+import { parseSettings } from '@kubewire/nginx-gen/internal'
 import { createSpanExporter } from '../../apps/ingress-ts/src/tracing/spans.ts'
 
 const exporter = createSpanExporter(parseSettings({}).value, {

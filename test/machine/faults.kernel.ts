@@ -3,7 +3,8 @@
 
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { encodeQuery, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import { describe, expect, it } from 'vitest'
 import { metricSum } from '../conformance/proxy/read-metrics.ts'
 import { whyNoDaemons } from '../harness/guards.ts'

@@ -5,6 +5,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import * as clientNode from '@kubernetes/client-node'
+import { snapshotKinds } from '@kubewire/kube-model'
 import { afterAll, describe, expect, it } from 'vitest'
 import { bundleProgram, programs, sizesPath } from './bundle-programs.ts'
 
@@ -31,4 +33,25 @@ it('an import of client-node exceeds the limit of the informer', async () => {
   expect(await bundleProgram({ ...program, contents }, 'esm', join(scratch, 'large.mjs'))).toBeGreaterThan(
     limitKb(program),
   )
+})
+
+it("client-node's list items keep their kind in a minified bundle", async () => {
+  const models = Object.entries(clientNode).flatMap(([name, value]) =>
+    /^V1[A-Z]/.test(name) && value.attributeTypeMap ? name : [],
+  )
+  const contents = `
+    import { ${models} } from '@kubernetes/client-node'
+    import { normalizeObject } from '@kubewire/kube-model/internal'
+    const kinds = Object.entries({ ${models} }).map(([name, Model]) => [name, normalizeObject(new Model()).kind])
+    console.log(JSON.stringify({ className: V1Service.name, kinds: Object.fromEntries(kinds) }))`
+  const outfile = join(scratch, 'models.mjs')
+  await bundleProgram({ entry: 'informer', contents }, 'esm', outfile)
+  const { className, kinds } = JSON.parse(execFileSync(process.execPath, [outfile], { encoding: 'utf8' }))
+  expect(className).not.toContain('Service')
+  // client-node has no class for ServiceImport, which is a custom resource.
+  const read = Object.keys(snapshotKinds).filter((kind) => kind !== 'ServiceImport')
+  const workloads = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'ReplicationController', 'Job', 'CronJob']
+  for (const kind of [...read, ...workloads, 'Endpoints', 'NetworkPolicy']) expect(kinds[`V1${kind}`]).toBe(kind)
+  // This request, which cannot be listed, shares its `spec` with SubjectAccessReview.
+  expect(Object.keys(kinds).filter((name) => name !== `V1${kinds[name]}`)).toEqual(['V1LocalSubjectAccessReview'])
 })

@@ -41,6 +41,43 @@ export const correctedKinds: readonly CorrectedKind[] = [
     reason: "Only the keys and values in a provider's documentation make a load balancer private, not similar ones.",
   },
   {
+    name: 'private load balancer',
+    wrongIn: [...beforePremises, '212b6b785'],
+    withoutTrigger: triggers.withoutUnknowns,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['fails'], right: ['passes', 'throws'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes'], right: ['throws'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['fails'], right: ['passes', 'throws'] },
+    ],
+    reason: 'An unknown annotation, object or setting may open a way, and only the Nodes show who reaches a node port.',
+  },
+  {
+    name: 'replicas',
+    wrongIn: [...beforePremises, '212b6b785'],
+    withoutTrigger: triggers.withoutZeroReplicas,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['fails'], right: ['passes', 'throws'] },
+      { subjects: ['loadCluster'], asked: 'toServe', wrong: ['fails'], right: ['passes'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['throws'], right: ['fails'] },
+      { subjects: ['loadCluster'], asked: 'toDeliver', wrong: ['throws'], right: ['fails'] },
+      { subjects: ['generateNginx', 'loadCluster'], asked: 'GET', wrong: ['503'], right: ['served'] },
+      { subjects: ['generateRules'], asked: '', wrong: ['reject'], right: ['delivered'] },
+      { subjects: ['snapshots'], asked: 'rules()', wrong: ['text'], right: ['text'] },
+      { subjects: ['diff'], asked: '', wrong: ['exit 0'], right: ['exit 1'] },
+    ],
+    reason: "An autoscaler may start a workload that has no replicas, and a Rollout's workloadRef runs its Pods.",
+  },
+  {
+    name: 'namespace',
+    wrongIn: [...beforePremises, '212b6b785'],
+    withoutTrigger: triggers.withoutMissingNamespace,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['fails'], right: ['throws'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['passes'], right: ['throws'] },
+    ],
+    reason: 'With --namespace, a rule finds a Service that has no namespace of its own.',
+  },
+  {
     name: 'variable',
     wrongIn: beforePremises,
     withoutTrigger: triggers.withoutPlaceholders,

@@ -2,7 +2,7 @@
 // traffic while an endpoint changes, and while protected objects break. KUBEWIRE_FUZZ_SECONDS lengthens the latter.
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -82,6 +82,14 @@ describe.skipIf(whyNoDaemons() !== undefined)('the miniature daemons', () => {
     await example.waitUntil(reaches('10.244.0.1'), 60_000)
     await moveTo('10.244.0.2')
     await expect.poll(reaches('10.244.0.2'), { timeout: 60_000, interval: 200 }).toBe(true)
+  })
+
+  it('ingress.ts deletes a key file that its configuration no longer has', async () => {
+    const oldKey = join(cwd, 'site/pair-old.pem')
+    writeFileSync(oldKey, 'a private key')
+    for (const address of ['10.244.0.1', '10.244.0.2'])
+      await netns.mustRun('curl', ['-sfX', 'POST', '--noproxy', '*', `${address}:3000`])
+    await expect.poll(() => existsSync(oldKey), { timeout: 60_000 }).toBe(false)
   })
 
   const seconds = Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 4)

@@ -180,7 +180,7 @@ describe.each([
   it.each([
     ['reaches behind a public Service', [front()], 'reaches'],
     ['fails behind an internal one', [front({}, {}, internal)], 'fails'],
-    ['fails behind one with a private address', [front({ loadBalancerIP: '192.168.1.240' })], 'fails'],
+    ['is undecided behind one with a private address', [front({ loadBalancerIP: '192.168.1.240' })], 'unknown'],
     [
       'is undecided if the Nodes of an internal one are public',
       [front({}, {}, internal), node('198.51.100.1')],

@@ -24,6 +24,9 @@ const local = { externalTrafficPolicy: 'Local' }
 const beta = 'service.beta.kubernetes.io/'
 const azure = { [`${beta}azure-load-balancer-internal`]: 'true' }
 const [awsType, awsScheme] = ['type', 'scheme'].map((name) => `${beta}aws-load-balancer-${name}`)
+const oracleType = 'oci.oraclecloud.com/load-balancer-type'
+const oracleLb = { [`${beta}oci-load-balancer-internal`]: 'true' }
+const oracleNlb = { 'oci-network-load-balancer.oraclecloud.com/internal': 'true' }
 const albScheme = (scheme) => ({ 'alb.ingress.kubernetes.io/scheme': scheme })
 const ports = [80, 443].map((port) => ({ name: `port-${port}`, port }))
 const front = ({ name = 'ingress-nginx', service = {}, ...more } = {}) => [
@@ -66,16 +69,25 @@ describe("a controller's Service", () => {
   const internal = [ingressClass('internal'), site({}, 'internal')]
   it.each([
     ['Hetzner', { annotations: { 'load-balancer.hetzner.cloud/disable-public-network': 'true' } }, holds],
-    ["AWS's default", { annotations: { [awsType]: 'external' } }, holds],
-    ["AWS's class", { service: { loadBalancerClass: 'service.k8s.aws/nlb' } }, holds],
+    ["AWS's default", { annotations: { [awsType]: 'external' } }, /set \S+-scheme: internal, or internet-facing$/m],
+    ["AWS's class", { service: { loadBalancerClass: 'service.k8s.aws/nlb' } }, /set \S+-scheme: internal/],
+    ["AWS's scheme", { annotations: { [awsType]: 'external', [awsScheme]: 'internal' } }, holds],
+    ["AWS's scheme without a type", { annotations: { [awsScheme]: 'internal' } }, /set \S+-type: external/],
+    ["AWS's older key", { annotations: { [awsType]: 'nlb', [`${beta}aws-load-balancer-internal`]: 'true' } }, holds],
+    ["Oracle's key for an NLB", { annotations: { ...oracleNlb, [oracleType]: 'nlb' } }, holds],
+    ["Oracle's key for an NLB, without that type", { annotations: oracleNlb }, /private: \['svc\//],
+    ["Oracle's other key for an NLB", { annotations: { ...oracleLb, [oracleType]: 'nlb' } }, /reviewed: \['oci\./],
     ['a tailnet', { service: { loadBalancerClass: 'tailscale' } }, holds],
-    ['a private address', { service: { loadBalancerIP: '10.0.0.5' } }, holds],
+    ['a private address', { service: { loadBalancerIP: '10.0.0.5' } }, /private: \['svc\//],
     ['internet-facing', { annotations: { [awsType]: 'external', [awsScheme]: 'internet-facing' } }, fails],
     ["AWS's older NLB", { annotations: { [awsType]: 'nlb' } }, fails],
     ['no setting', {}, fails],
-    ['one of two families', { service: { loadBalancerIP: '10.0.0.5', ipFamilyPolicy: 'RequireDualStack' } }, fails],
     ['a misspelt key', { annotations: { [`${beta}azure-loadbalancer-internal`]: 'true' } }, /private: \['svc\//],
-    ['a scheme that the older NLB ignores', { annotations: { [awsType]: 'nlb', [awsScheme]: 'internal' } }, /ignores/],
+    [
+      'a scheme that the older NLB ignores',
+      { annotations: { [awsType]: 'nlb', [awsScheme]: 'internal' } },
+      /-type: external/,
+    ],
     ["a cloud's key and another class", { annotations: azure, service: { loadBalancerClass: 'a.test/lb' } }, /private/],
     ['a pool', { annotations: { 'metallb.io/address-pool': 'lan' } }, /private/],
     ['a variable', { annotations: { 'metallb.io/loadBalancerIPs': variable('IP') } }, /private/],
@@ -96,6 +108,7 @@ describe("a controller's Service", () => {
   it('admits a client without an address, if only a default or an address makes it private', async () => {
     for (const installation of [
       { annotations: { [awsType]: 'external' } },
+      { annotations: { [awsScheme]: 'internet-facing', [`${beta}aws-load-balancer-internal`]: 'true' } },
       { service: { loadBalancerIP: '10.0.0.5' } },
     ])
       await assertThat(load([front(installation), site()])).toReach('', 'http://web.test/')
@@ -150,6 +163,11 @@ describe.each([
     expect(await isolation(classed)).toMatch(/^undecided.*private/s)
   })
 
+  it('is open if service-type is NodePort', async () => {
+    expect(await isolation(withParameters({ 'service-type': 'NodePort' }))).toBe('fails')
+    expect(await isolation(withParameters({ 'service-type': 'LoadBalancer' }))).toMatch(holds)
+  })
+
   it('needs a review in diff when it gains that key', () => {
     expect(diff(plain, classed).hasUncomparedChanges).toBe(true)
   })
@@ -168,18 +186,25 @@ describe('an Ingress or Gateway without a controller', () => {
     const [one, route] = routeWith('web', {}, name, annotations)
     return [{ ...one, spec: { ...one.spec, gatewayClassName, ...spec } }, route]
   }
-  const awsRelease = (defaultLoadBalancerScheme) =>
-    release('Flux', 'lbc', { defaultLoadBalancerScheme }, 'aws-load-balancer-controller')
   const ranges = { [`${beta}load-balancer-source-ranges`]: '10.0.0.0/8' }
   it.each([
-    ['an ALB', [site({}, 'alb'), other({})], holds],
-    ['a private default in a release', [site({}, 'alb'), awsRelease('internal')], /by another way/],
-    ['a public default in a release', [site({}, 'alb'), awsRelease('internet-facing')], fails],
+    ['an ALB', [site({}, 'alb', albScheme('internal')), other({})], holds],
+    ["an ALB's default", [site({}, 'alb')], /set \S+\/scheme: internal, or internet-facing$/m],
+    [
+      'an ALB in a private group',
+      [site({}, 'alb', group), other({ ...group, ...albScheme('internal') })],
+      /set \S+\/scheme/,
+    ],
     ['an ALB in a public group', [site({}, 'alb', group), other(group)], fails],
-    ['public parameters', [parameters({ scheme: 'internet-facing' }), site({}, 'alb', albScheme('internal'))], fails],
+    [
+      'public parameters',
+      [parameters({ scheme: 'internet-facing' }), site({}, 'alb', albScheme('internal'))],
+      /both a public/,
+    ],
+    ['public parameters alone', [parameters({ scheme: 'internet-facing' }), site({}, 'alb')], fails],
     ['private parameters', [parameters({ scheme: 'internal' }), other({}), site({}, 'alb')], holds],
     ['a public group in the parameters', [parameters({ group: { name: 'a' } }), other({}), site({}, 'alb')], fails],
-    ['missing parameters', [parameters(), site({}, 'alb')], /IngressClassParams alb/],
+    ['missing parameters', [parameters(), site({}, 'alb', albScheme('internal'))], /IngressClassParams\/alb/],
     ["an ALB's annotation for Traefik", [site({}, 'traefik', albScheme('internal'))], /private: \['traefik'\]/],
     ['a tailnet', [site({}, 'tailscale')], holds],
     ['Funnel', [site({}, 'tailscale', { 'tailscale.com/funnel': 'true' })], fails],
@@ -395,7 +420,7 @@ describe.each(['Flux', 'Argo CD'])('an unrendered release of %s', (tool) => {
     [
       'that address for the class internal',
       [of({ ...named, service: { loadBalancerIP: '10.0.0.5' } }), site({}, 'internal')],
-      holds,
+      /private: \['svc\//,
     ],
     [
       'a public external IP',

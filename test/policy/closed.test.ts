@@ -5,7 +5,7 @@ import { buildRuleset, proxyOptions, simulatePacket } from '@kubewire/iptables-g
 import { parseIp, snapshotOf } from '@kubewire/kube-model'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { simulateController, translateCluster } from '@kubewire/nginx-gen/internal'
-import { loadCluster } from '@kubewire/testing'
+import { assertThat, loadCluster } from '@kubewire/testing'
 import { expect, it } from 'vitest'
 import { configMap, loadRepository } from './closed/objects.ts'
 import {
@@ -16,6 +16,7 @@ import {
   seededRepository,
   seededSites,
 } from './closed/seeded-front.ts'
+import { withUnknowns } from './closed/seeded-unknowns.ts'
 import { forSeeds } from './for-seeds.ts'
 import { object } from './referee-cluster.ts'
 
@@ -90,4 +91,57 @@ it.each([
     }
   }, 20)
   expect(Math.min(counts.closed, counts.open)).toBeGreaterThan(10)
+})
+
+it('calls no site closed that an unknown annotation or object opens', async () => {
+  const counts = { closed: 0, openedByUnknown: 0 }
+  await forSeeds(async (random) => {
+    const { sites, common, files: known } = seededRepository(random, 3)
+    const { files, opened } = withUnknowns(random, known, sites)
+    const verdicts = await closedVerdicts(loadRepository(files, { isComplete: true }), sites)
+    for (const [at, site] of sites.entries()) {
+      const fronts = [site.front, site.twin ?? []].flat()
+      const exposed = fronts.filter((one) => !one.isInternal || opened.fronts.has(one.name))
+      const isOpen = exposed.some(
+        (front) => opened.protections.has(site.name) || getsIn(common, site, { ...front, isInternal: false }),
+      )
+      if (isOpen) expect(verdicts[at], JSON.stringify(site)).toEqual([])
+      if (opened.services.has(site.name)) expect(verdicts[at], JSON.stringify(site)).not.toContain('toIsolate')
+      counts.openedByUnknown += Number(isOpen && !fronts.some((front) => getsIn(common, site, front)))
+      counts.closed += Number(verdicts[at].length > 0)
+    }
+  }, 30)
+  expect(Math.min(counts.closed, counts.openedByUnknown)).toBeGreaterThan(5)
+})
+
+it('dismisses each doubt about something unknown by the line that it names, and nothing else', async () => {
+  let advised = 0
+  await forSeeds(async (random) => {
+    const { sites, files: known } = seededRepository(random, 3)
+    const { files } = withUnknowns(random, known, sites)
+    const reviewed = []
+    let cluster = loadRepository(files, { isComplete: true })
+    for (const { name, scheme = 'http' } of sites)
+      for (const assertion of [
+        (that) => that.not.toReach(client, `${scheme}://${name}.test/`, { credentials: ['none'] }),
+        (that) => that.toIsolate(client, `svc/shop/${name}`),
+        (that) => that.toRequireLogin(`${scheme}://${name}.test/`, { from: client }),
+      ])
+        for (;;) {
+          const message = await Promise.try(assertion, assertThat(cluster)).then(() => '', String)
+          const entries = /reviewed: \['(.*?)'\]/.exec(message)?.[1].split("', '")
+          if (entries === undefined) break
+          for (const entry of entries) expect(reviewed).not.toContain(entry)
+          advised += 1
+          reviewed.push(...entries)
+          cluster = loadRepository(files, { isComplete: true, reviewed })
+        }
+    const without = await closedVerdicts(loadRepository(known, { isComplete: true }), sites)
+    // A login is not tested behind a certain denial, but is behind a doubt that no assertion depends on.
+    const withLines = (await closedVerdicts(cluster, sites)).map((tools, at) =>
+      tools.filter((tool) => tool !== 'toRequireLogin' || without[at].includes(tool)),
+    )
+    expect(withLines).toEqual(without)
+  }, 15)
+  expect(advised).toBeGreaterThan(5)
 })

@@ -3,7 +3,18 @@
 import { loadCluster } from '@kubewire/testing'
 import { describe, expect, it } from 'vitest'
 import { matcherAnswer, scenarioAnswers, writeFiles, yamlOf } from './shapes/entry-points.ts'
-import { admitting, app, controller, ingress, node, object, service, workload } from './shapes/objects.ts'
+import {
+  admitting,
+  app,
+  controller,
+  corefile,
+  hostsBlock,
+  ingress,
+  node,
+  object,
+  service,
+  workload,
+} from './shapes/objects.ts'
 
 const undecided = undefined
 const [host, url, web] = ['shop.test', 'http://shop.test/', 'deploy/shop/web']
@@ -76,7 +87,7 @@ describe('backend', () => {
   })
 })
 
-describe.each([[true], [false]])('a subdirectory that is not read, with complete: %s', (complete) => {
+describe.each([[true], [false]])('a subdirectory of manifests, with complete: %s', (complete) => {
   const below = (...objects) => ({ 'k8s/more/all.yaml': yamlOf(objects) })
   const unrelated = below(app('blog/posts'), ingress('blog/posts', 'blog.test'))
   const login = front({ 'auth-url': 'https://sso.test/' })
@@ -94,7 +105,7 @@ describe.each([[true], [false]])('a subdirectory that is not read, with complete
       'backend',
       [api, front()],
       { connections: [{ to: `${url}a`, expect: { backend: 'svc/shop/api' } }] },
-      ingress('shop/b', host, {}, { path: '/a' }),
+      [app('shop/b'), ingress('shop/b', host, {}, { path: '/a' })],
     ],
     [
       'a request',
@@ -114,32 +125,85 @@ describe.each([[true], [false]])('a subdirectory that is not read, with complete
       { config: { nodeName: 'one' }, flows: [{ ...flow, expect: { dnat: [] } }] },
       app('shop/db', { clusterIP: '10.96.0.7' }),
     ],
-  ])('leaves %s undecided only if its objects change the result', async (_, objects, keys, deciding) => {
+  ])('counts for %s', async (_, objects, keys, deciding) => {
     expect(await answerOf(objects, { ...keys, complete }, unrelated)).toBe(true)
-    expect(await answerOf(objects, { ...keys, complete }, below(deciding))).toBe(undecided)
+    expect(await answerOf(objects, { ...keys, complete }, below(deciding))).toBe(false)
   })
 
-  it('makes the verdict unknown if its objects change it', async () => {
-    expect(await answerOf([api], { ...connection('unknown'), complete }, below(deny))).toBe(true)
-  })
-
-  it('counts each of two directories that define one object differently', async () => {
+  it.each([
+    ['no more', {}],
+    ['inline objects', { cluster: [workload('shop/job')] }],
+    ['configMap', { configMap: { hsts: 'false' } }],
+  ])('counts each of two definitions of a policy, in a scenario with %s', async (_, keys) => {
     const files = { ...below(deny), 'k8s/other/all.yaml': yamlOf(admitting('shop/api', { podSelector: {} })) }
-    expect(await answerOf([api], { ...connection('reaches'), complete }, files)).toBe(undecided)
+    expect(await answerOf([api], { ...connection('reaches'), complete, ...keys }, files)).toBe(undecided)
+    expect(await answerOf([api], { ...connection('fails'), complete, cluster: [deny] }, files)).toBe(true)
   })
+
+  const db = (spec) => app('shop/db', { clusterIP: '10.96.0.7', ...spec })
+  const request = (status, more) => ({ requests: [{ host, path: '/', expect: { status } }], ...more })
+  const [controllerPods, settings] = controller('nginx')
+  it.each([
+    ['an Ingress', [], request(403), front(), front({ 'whitelist-source-range': '192.0.2.0/24' })],
+    ['the host of an Ingress', [], request(404), front(), ingress('shop/api', 'other.test')],
+    [
+      'the ConfigMap of the controller',
+      [front(), controllerPods],
+      request(200),
+      { ...settings, data: { 'whitelist-source-range': '192.0.2.0/24' } },
+      settings,
+    ],
+    [
+      'a queried Service',
+      [],
+      { queries: [{ q: 'db.shop.svc.cluster.local. A', expect: { answerCount: 1 } }] },
+      db({ clusterIP: 'None' }),
+      db(),
+    ],
+    [
+      'the Corefile',
+      [],
+      { queries: [{ q: 'api.shop.svc.cluster.local. A', expect: { answerCount: 1 } }] },
+      corefile(hostsBlock()),
+      corefile(),
+    ],
+    [
+      'the Service of a flow',
+      [],
+      { config: { nodeName: 'one' }, flows: [{ ...flow, expect: { verdict: 'accept' } }] },
+      db({ selector: { app: 'none' } }),
+      db(),
+    ],
+  ])(
+    'leaves an assertion undecided if two directories define %s differently',
+    async (_, objects, keys, first, last) => {
+      const answer = (dev, more) =>
+        answerOf(
+          [api, objects],
+          { ...keys, complete, ...more },
+          { 'k8s/dev/a.yaml': yamlOf(dev), 'k8s/prod/a.yaml': yamlOf(last) },
+        )
+      expect(await answer(first)).toBe(undecided)
+      expect(await answer(first, { cluster: [workload('shop/job')] })).toBe(undecided)
+      const alone = await answerOf([api, objects, last], { ...keys, complete })
+      expect(alone).toBe(true)
+      expect([await answer(last), await answer(first, { cluster: [last].flat() })]).toEqual([alone, alone])
+    },
+  )
 
   it('does not count if files are listed instead of their directory', async () => {
     expect(await answerOf([api], { ...isolated, complete, manifests: ['k8s/all.yaml'] }, below(front()))).toBe(true)
   })
 
-  it.each([
-    ['a chart', { 'k8s/more/Chart.yaml': 'name: more' }],
-    ['a kustomization', { ...unrelated, 'k8s/more/kustomization.yaml': 'resources: [all.yaml]' }],
-    ['an unreadable file', { 'k8s/more/all.yaml': 'apiVersion: v1\nkind: Service\nspec: [' }],
-    ['another definition of an object', below(service('shop/api', { type: 'LoadBalancer' }))],
-  ])('with %s leaves only denials undecided, unless the files are complete', async (_, files) => {
+  it('leaves isolation undecided if its chart does not render, unless the files are complete', async () => {
+    const files = { 'k8s/more/Chart.yaml': 'name: more' }
     expect(await answerOf([api], { ...isolated, complete }, files)).toBe(complete || undecided)
     expect(await answerOf([api], { ...connection('reaches'), complete }, files)).toBe(true)
+  })
+
+  it('is an error if it has an unreadable manifest', async () => {
+    const files = { 'k8s/more/all.yaml': 'apiVersion: v1\nkind: Service\nspec: [' }
+    await expect(answerOf([api], { ...isolated, complete }, files)).rejects.toThrow('more/all.yaml:3')
   })
 })
 

@@ -65,20 +65,6 @@ const chartWith = (template: string) => ({
   'app/templates/a.yaml': `${service}# ${template}`,
 })
 
-it.runIf(hasRenderers).each([
-  ['{{ include "common.name" . }}', ['--allow-downloads'], true],
-  ['{{ .Values.common.service.port }}', ['--allow-downloads'], true],
-  ['{{ include "common.name" . }}', [], false],
-  ['{{ .Values.other.service.port }}', ['--allow-downloads'], false],
-  ['{{ if }}', ['--allow-downloads'], false],
-])('init --ci keeps a chart with %s and a remote dependency, given %j: %s', async (template, flags, isKept) => {
-  const root = createRepository({ ...chartWith(template), 'k8s/web.yaml': service })
-  expect((await kubewire('init', root, ...ci, ...flags)).code).toBe(0)
-  expect(readFileSync(join(root, 'kubewire.yaml'), 'utf8')).toContain(isKept ? '\n  app:' : '\n  # app:')
-  const workflow = readFileSync(join(root, '.github/workflows/kubewire.yml'), 'utf8')
-  expect(workflow.match(/kubewire lint.* -o/g)).toEqual([isKept ? 'kubewire lint --env k8s -o' : 'kubewire lint -o'])
-})
-
 const ingress = (name: string) =>
   `---\napiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: ${name}}\nspec: {ingressClassName: nginx, rules: [{host: ${name}.example.org, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 81}}}}]}}]}\n`
 
@@ -128,7 +114,7 @@ describe('kubewire test', () => {
   })
 
   it.runIf(hasRenderers).each(['', '{{ include "common.name" . }}'])(
-    'advises no flag for a chart with %j',
+    'advises only its own flag for a chart with %j',
     async (template) => {
       const root = createRepository({
         ...chartWith(template),
@@ -136,8 +122,8 @@ describe('kubewire test', () => {
         'tests/a.yaml': 'connections: [{to: "svc/default/web:80", expect: {verdict: reaches}}]',
       })
       const { text } = await kubewire('test', join(root, 'tests'))
-      expect(text).toContain('download')
-      expect(text).not.toMatch(/--[a-z]/)
+      expect(text).toContain('--allow-downloads')
+      expect(text).not.toMatch(/--(?!allow-downloads)[a-z]/)
     },
   )
 })

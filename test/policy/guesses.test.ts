@@ -289,9 +289,9 @@ describe('the backend of a connection', () => {
     [scenario({ connections: [{ to: url, expect: { backend: 'svc/shop/api' } }] })],
     [
       [
-        'is undecided if a subdirectory may lift its denial',
+        'passes if a subdirectory lifts its denial',
         [api, front(), admitting('shop/api', '192.0.2.0/24')],
-        undecided,
+        true,
         { files },
       ],
       [
@@ -385,8 +385,8 @@ describe('a denial', () => {
   itGives(
     [...checks, scenario({ connections: [{ to: 'svc/shop/api:80', expect: { verdict: 'fails' } }] })],
     [
-      ['is undecided beside an Ingress in a subdirectory', api, undecided, { files }],
-      ['fails if the subdirectory is listed', api, false, { files, manifests: ['k8s', 'k8s/edge'] }],
+      ['fails beside an Ingress in a subdirectory', api, false, { files }],
+      ['fails if the subdirectory is listed too', api, false, { files, manifests: ['k8s', 'k8s/edge'] }],
       [
         'holds beside other objects in a subdirectory',
         api,

@@ -51,6 +51,18 @@ ${[
   )
   .join('\n')}
 ---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: legacy, namespace: shop, labels: {kubernetes.io/service-name: legacy}}
+addressType: IPv4
+endpoints: [{addresses: [192.0.2.4]}]
+ports: [{port: 80}]
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: oauth2-proxy, namespace: shop}
+stringData: {EMAIL_DOMAINS: example.org}
+---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: web, namespace: shop}
@@ -67,7 +79,11 @@ spec:
   ingress: [{from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: shop}}}], ports: [{port: 8080}]}]
 `
 
-it.skipIf(reason !== undefined)('passes the files that were applied, and names an edited field', async () => {
+it.skipIf(reason !== undefined).each([
+  ['client-side apply', ['apply']],
+  ['server-side apply', ['apply', '--server-side', '--field-manager=deployer']],
+  ['create, as Helm 3 does', ['create']],
+])('after %s, passes the same files, and names an edited or omitted field', async (_, verb) => {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-live-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const netns = await createNetns('live')
@@ -79,7 +95,18 @@ it.skipIf(reason !== undefined)('passes the files that were applied, and names a
   const kubectl = (...args) =>
     netns.run(originalBinary('kubectl'), ['--kubeconfig', kubeconfig, '--cache-dir', directory, ...args])
   // The Service IP allocator may become available after /readyz.
-  await expect.poll(() => kubectl('apply', '-f', file), { timeout: 60_000 }).toMatchObject({ exitCode: 0 })
+  const probe = ['create', 'service', 'clusterip', 'probe', '--tcp=80']
+  await expect.poll(() => kubectl(...probe), { timeout: 60_000 }).toMatchObject({ exitCode: 0 })
+  expect(await kubectl(...verb, '-f', file)).toMatchObject({ exitCode: 0 })
+  // Another controller's field, which it sets by server-side apply too. After a client-side apply, kubectl would
+  // instead hand all fields over to that manager.
+  const other = join(directory, 'other.yaml')
+  writeFileSync(
+    other,
+    'apiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop, labels: {example.org/pool: a}}',
+  )
+  if (verb.join() !== 'apply')
+    expect(await kubectl('apply', '--server-side', '--field-manager=other', '-f', other)).toMatchObject({ exitCode: 0 })
   const marked = await kubectl('label', '-f', file, 'example.org/owner=deployer')
   expect(marked.exitCode).toBe(0)
   const kubewire = await bundleDaemon('kubewire')
@@ -94,4 +121,14 @@ it.skipIf(reason !== undefined)('passes the files that were applied, and names a
   expect(await diffOf(manifests)).toBe('0')
   expect(await diffOf(manifests.replace('192.0.2.7', '192.0.2.8'))).toMatch(/^1 .*shop\/public .*spec\.loadBalancerIP/)
   expect(await diffOf(manifests.replace('secretName: site', 'secretName: stie'))).toMatch(/^1 .*secretName/)
+  const omitted = manifests
+    .replace('loadBalancerIP: 192.0.2.7, ', '')
+    .replace(', example.org/tier: gold', '')
+    .replace(/ +hostAliases: .*\n/, '')
+    .replace('EMAIL_DOMAINS: example.org', "EMAIL_DOMAINS: '*'")
+  const report = await diffOf(omitted)
+  expect(report).toMatch(/^1 .*shop\/public \(changed\) \[spec\.loadBalancerIP\]/)
+  expect(report).toContain('Namespace shop (changed) [metadata.labels["example.org/tier"]]')
+  expect(report).toContain('Deployment shop/web (changed) [spec.template.spec.hostAliases[*]')
+  expect(report).toContain('Secret shop/oauth2-proxy (changed)')
 })

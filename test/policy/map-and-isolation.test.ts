@@ -1,10 +1,11 @@
-// If isolation finds a way from the internet to some Pods, the web UI's map has an entry for them that is not marked as
-// failing. The map lists no host ports, so none is drawn.
+// If isolation finds a way from the internet to some Pods or a Service, the web UI's map has an entry for them that is
+// not marked as failing. The map lists no host ports, so none is drawn.
 
 import { readManifests } from '@kubewire/analysis'
 import { explainAnyPath } from '@kubewire/analysis/internal'
 import { expect, it } from 'vitest'
 import { createEngine } from '../../apps/kubewire/src/ui/engine/create-engine.ts'
+import { verdictSymbols } from '../../apps/kubewire/src/ui/page/map-row.ts'
 import { application, controller, ingressClass, ingressWith, passwords, routeWith } from './closed/objects.ts'
 import { forSeeds } from './for-seeds.ts'
 import { object } from './referee-cluster.ts'
@@ -64,6 +65,59 @@ function seededRoute(random, name) {
   ]
 }
 
+const backendOf = (random, name) => ({ name, port: random.pick([80, 80, 81]) })
+
+/** A route that splits its traffic with the Service `NAME-b`. Either backend may be broken. */
+function seededSplit(random, name) {
+  const [gateway, route] = routeWith(name, {})
+  const backendRefs = random
+    .pick([
+      [name, `${name}-b`],
+      [`${name}-b`, name],
+      [name, name],
+    ])
+    .map((backend) => ({ ...backendOf(random, backend), weight: random.pick([0, 1, 50, 9999]) }))
+  const spec = { parentRefs: [{ name }], rules: [{ backendRefs }] }
+  const gatewayClassName = random.pick(['kubewire', 'other'])
+  if (random.chance(0.7))
+    return [
+      { ...gateway, spec: { ...gateway.spec, gatewayClassName } },
+      { ...route, spec },
+    ]
+  const listeners = [{ name: 'tcp', protocol: 'TCP', port: 5430 + Number(name.at(-1)) }]
+  return [
+    { ...gateway, spec: { gatewayClassName, listeners } },
+    { ...route, kind: 'TCPRoute', spec },
+  ]
+}
+
+/** Two Ingresses for one host: a canary, or overlapping regular expressions. The second leads to `NAME-b`. */
+function seededPair(random, name) {
+  const ingressFor = (backend, path, keys) => {
+    const { port: number } = backendOf(random, backend)
+    const paths = [
+      { path, pathType: 'ImplementationSpecific', backend: { service: { name: backend, port: { number } } } },
+    ]
+    const ingress = ingressWith(backend, keys)
+    return { ...ingress, spec: { ...ingress.spec, rules: [{ host: `${name}.test`, http: { paths } }] } }
+  }
+  if (random.chance(0.5)) {
+    const choice = random.pick([{ 'canary-weight': '25' }, { 'canary-weight': '100' }, { 'canary-by-header': 'next' }])
+    return [ingressFor(name, '/', {}), ingressFor(`${name}-b`, '/', { canary: 'true', ...choice })]
+  }
+  const denial = random.pick([{}, {}, { 'denylist-source-range': '0.0.0.0/0' }])
+  return [
+    ingressFor(name, random.pick(['/(en|de)/shop', '/[a-z]+/shop']), { 'use-regex': 'true' }),
+    ingressFor(`${name}-b`, random.pick(['/en/shop(/|$)(.*)', '/(en|fr)/shop.*', '/e.*']), {
+      'use-regex': 'true',
+      ...denial,
+    }),
+  ]
+}
+
+const closing = (name) =>
+  object('networking.k8s.io/v1 NetworkPolicy', 'shop', name, { spec: { podSelector: { matchLabels: { app: name } } } })
+
 /** A second Service of the same Pods. */
 function seededService(random, name) {
   const spec = random.pick([
@@ -85,7 +139,7 @@ function seededService(random, name) {
   ]
 }
 
-it('the map has an open entry for the Pods that the internet reaches', async () => {
+it('the map has an open entry for each Service and its Pods that the internet reaches', async () => {
   let reachedCount = 0
   await forSeeds(
     async (random) => {
@@ -97,24 +151,33 @@ it('the map has an open entry for the Pods that the internet reaches', async () 
         passwords,
         ...(random.chance(0.7) ? front : []),
         ...names.flatMap((name) => [
-          ...application(name),
-          ...random.pick([seededIngress, seededIngress, seededRoute, seededRoute, seededService])(random, name),
+          ...[name, `${name}-b`].flatMap((one) => [
+            ...application(one),
+            ...(random.chance(0.15) ? [closing(one)] : []),
+          ]),
+          ...random.pick([seededIngress, seededRoute, seededService, seededSplit, seededPair])(random, name),
         ]),
       ]
       const input = readManifests(files.map((one) => `---\n${JSON.stringify(one)}\n`).join(''))
       const flags = { 'cluster-cidr': [], 'masquerade-all': false }
       const engine = createEngine({ objects: input.objects, others: [], problems: [], flags, isCluster: false })
-      for (const name of names) {
-        const { verdict, summary } = explainAnyPath(input, { to: `deploy/shop/${name}` })
-        if (verdict !== 'reaches') continue
+      const expectOpenEntry = async (to, serviceNames) => {
+        const { verdict, summary } = explainAnyPath(input, { to })
+        if (verdict !== 'reaches' && verdict !== 'partly') return
         reachedCount++
-        const services = engine.summary.services.filter(({ ref }) => ref.name.startsWith(name))
+        const services = engine.summary.services.filter(({ ref }) => serviceNames.includes(ref.name))
         const surveys = await Promise.all(services.map((service) => engine.surveyService(service)))
-        const marks = surveys.flatMap((survey) => survey.marks.map((mark) => mark.verdict))
+        const symbols = surveys.flatMap(({ marks }) => marks.map((mark) => verdictSymbols[mark.verdict]))
         expect(
-          marks.filter((mark) => mark !== 'fails' && mark !== 'partly'),
+          symbols.filter((symbol) => symbol !== '✕'),
           summary,
         ).not.toEqual([])
+      }
+      for (const name of names.flatMap((one) => [one, `${one}-b`])) {
+        await expectOpenEntry(`deploy/shop/${name}`, [name, `${name}-direct`])
+        // Isolation of a Service also counts the other Services of its Pods.
+        if (!files.some(({ metadata }) => metadata.name === `${name}-direct`))
+          await expectOpenEntry(`svc/shop/${name}`, [name])
       }
     },
     process.env.KUBEWIRE_THOROUGH ? 25 : 5,

@@ -353,3 +353,27 @@ it('decides a sign of a private load balancer by private, in a scenario, an envi
   expect((await kubewire('explain', url, '-f', join(root, 'k8s'), '--private', 'lan')).text).toContain('is listed')
   expect(matchers.toIsolate(loadCluster(root), '', 'svc/shop/api').pass).toBe(true)
 })
+
+it('decides an unknown annotation by reviewed, in a scenario, an environment and on the command line', async () => {
+  const objects = [api, front({ 'allowlist-source-range': '198.51.100.0/24', 'new-one': 'on', 'new-two': 'on' })]
+  const isolated = [{ from: '203.0.113.9', to: 'svc/shop/api' }]
+  const message = await scenario(objects, { isolated })
+  expect(message).toContain('set reviewed: [new-one, new-two]')
+  expect(await scenario(objects, { isolated }, scenarioKeysIn(message))).toContain('1 passed')
+  const project = (reviewed, own) =>
+    writeFiles({
+      'k8s/all.yaml': yamlOf(objects),
+      'kubewire.yaml': JSON.stringify({ environments: { only: { sources: [{ directory: 'k8s' }], reviewed } } }),
+      'test.yaml': JSON.stringify({ isolated, reviewed: own }),
+    })
+  const [half, whole] = [project(['new-one'], ['new-two']), project(['new-one', 'new-two'], [])]
+  expect((await kubewire('test', join(half, 'test.yaml'))).text).toContain('1 passed')
+  const explain = async (...args) => (await kubewire('explain', url, '--from', '203.0.113.9', ...args)).text
+  const flags = ['--reviewed', 'new-one', '--reviewed', 'new-two']
+  expect(await explain('-f', join(whole, 'k8s'))).toContain(`pass ${flags.join(' ')}`)
+  expect(await explain('-f', join(whole, 'k8s'), ...flags)).toMatch(/^fails/m)
+  expect(await explain('-f', whole)).toMatch(/^fails/m)
+  expect(matchers.toIsolate(loadCluster(whole), '203.0.113.9', 'svc/shop/api').pass).toBe(true)
+  expect((await kubewire('test', join(project([], ['a b']), 'test.yaml'))).text).toContain('KIND/NAMESPACE/NAME')
+  expect((await kubewire('diff', half, whole)).text).toMatch(/kubewire\.yaml.*reviewed/s)
+})

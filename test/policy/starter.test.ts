@@ -180,19 +180,24 @@ it(
   },
 )
 
-it('in a subdirectory, init suggests namespace and set, and lint names paths from the root', helmOptions, async () => {
-  const front = ingress('a', '/', 'web')
-  const inNamespace = (namespace) => (one) => ({ ...one, metadata: { ...one.metadata, namespace } })
-  const { shell } = await repository({
-    'ops/k8s/all.yaml': yamlOf(...app('web').map(inNamespace(undefined)), inNamespace('shop')(front)),
-    'ops/c/Chart.yaml': chartYaml['c/Chart.yaml'],
-    'ops/c/templates/a.yaml': allowing('a', '')['c/templates/a.yaml'],
-  })
-  const { stderr } = shell('cd ops; kubewire init --ci')
-  expect(stderr.match(/namespace: .*/g)).toEqual(['namespace: shop'])
-  expect(stderr).toMatch(/503.*allowlist-source-range.*\n.*set: \{KEY: VALUE\}/)
-  expect(shell('cd ops; kubewire lint -o github').stdout).toContain(' file=ops/k8s/all.yaml,')
-})
+it(
+  'in a subdirectory, init writes namespace and suggests set, and lint names paths from the root',
+  helmOptions,
+  async () => {
+    const front = ingress('a', '/', 'web')
+    const inNamespace = (namespace) => (one) => ({ ...one, metadata: { ...one.metadata, namespace } })
+    const { shell, read } = await repository({
+      'ops/k8s/all.yaml': yamlOf(...app('web').map(inNamespace(undefined)), inNamespace('shop')(front)),
+      'ops/c/Chart.yaml': chartYaml['c/Chart.yaml'],
+      'ops/c/templates/a.yaml': allowing('a', '')['c/templates/a.yaml'],
+    })
+    const { stderr } = shell('cd ops; kubewire init --ci')
+    expect(read('ops/kubewire.yaml').match(/namespace: .*/g)).toEqual(['namespace: shop'])
+    expect(stderr).not.toContain('namespace: shop')
+    expect(stderr).toMatch(/503.*allowlist-source-range.*\n.*set: \{KEY: VALUE\}/)
+    expect(shell('cd ops; kubewire lint -o github').stdout).toContain(' file=ops/c/templates/a.yaml,')
+  },
+)
 
 it('init joins the directories of an ArtifactGenerator, and the workflow annotates no notes', options, async () => {
   const artifacts = [{ name: 'apps', copy: [{ from: '@repo/apps/**', to: '@artifact/' }] }]

@@ -4,13 +4,12 @@
 import {
   buildNftTable,
   buildRuleset,
-  diffFromNothing,
   type NodePortAddresses,
   planNft,
-  planNftLoad,
   printRestore,
   proxyOptions,
 } from '@kubewire/iptables-gen'
+import { diffFromNothing, planNftLoad } from '@kubewire/iptables-gen/internal'
 import { type KubeObject, parseCidr, parseIp, snapshotOf } from '@kubewire/kube-model'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

@@ -2,7 +2,7 @@
 
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { bodyLoads, commonLoads, flood } from '../harness/flood.ts'
+import { bodyLoads, commonLoads, flood, imitateMemoryLimit } from '../harness/flood.ts'
 import { whyNoProxy } from '../harness/guards.ts'
 import { httpGet } from '../harness/http-get.ts'
 import { useProxyFixture } from './daemon-fixture.ts'
@@ -26,9 +26,8 @@ describe.skipIf(whyNoProxy() !== undefined)('under 128Mi', () => {
     ['health', '600 unfinished heads'],
     ...[...commonLoads, ...bodyLoads].map((load) => ['a health check NodePort', load]),
   ])('%s serves others during %s', async (port, load) => {
-    const limit = `process.constrainedMemory=()=>${128 * 2 ** 20}`
     // The image's setting for the young generation.
-    vi.stubEnv('NODE_OPTIONS', `--max-semi-space-size=4 --import=data:text/javascript,${limit}`)
+    vi.stubEnv('NODE_OPTIONS', `--max-semi-space-size=4 ${imitateMemoryLimit(128)}`)
     const daemon = await fixture.start()
     await daemon.waitUntil(async () => (await httpGet(fixture.netns, urls['a health check NodePort'])).status > 0)
     const options = { load, url: urls[port], probes: Object.values(urls), bodyBytes: 60_000 }

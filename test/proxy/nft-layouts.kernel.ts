@@ -7,8 +7,6 @@ import {
   buildNftTable,
   createNftTableBuilder,
   createRulesetBuilder,
-  diffFromNothing,
-  diffNftListing,
   type NftOptions,
   type Packet,
   type PortView,
@@ -19,6 +17,7 @@ import {
   type TraceableTable,
   traceNftPacket,
 } from '@kubewire/iptables-gen'
+import { diffFromNothing, diffNftListing } from '@kubewire/iptables-gen/internal'
 import { type KubeObject, parseCidr, parseIp, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { randomService, randomSlice, serviceName } from '../differential/proxy-objects.ts'

@@ -3,8 +3,9 @@
 import dgram from 'node:dgram'
 import http from 'node:http'
 import net from 'node:net'
-import { encodeQuery, queryOf, typeNumber } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
 import { readReply } from '@kubewire/dns-core/cases'
+import { encodeQuery, typeNumber } from '@kubewire/dns-core/internal'
 import { type Probed, type ProbeKind, type ProbePlan, probeKinds } from './probe.ts'
 import { places, serviceAddress } from './soak-objects.ts'
 

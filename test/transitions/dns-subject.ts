@@ -1,7 +1,8 @@
 // coredns-ts: a good edit adds a host, and a bad one also moves /health and binds an address that the node lacks.
 
 import { join } from 'node:path'
-import { encodeQuery, queryOf } from '@kubewire/dns-core'
+import { queryOf } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import { metricSum } from '../conformance/proxy/read-metrics.ts'
 import { startDaemon } from '../harness/daemon.ts'
 import { configVolume } from './config-volume.ts'

@@ -50,12 +50,14 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
       })
       await page.getByRole('button', { name: /^Show more/ }).press('Enter')
       await expect.poll(focused).toBe('Show Service shop/s-1300')
-      const link = entryPointsOf('s-1200').and(page.locator(':not(.is-waiting)'))
-      await link.scrollIntoViewIfNeeded()
+      // The diagram moves the table down when it appears.
+      await page.locator('.map-canvas').waitFor()
+      const link = entryPointsOf('s-1200')
       await link.click()
       await page.locator('.verdict-line').waitFor()
       await page.goBack()
-      await expect.poll(async () => Math.abs((await link.boundingBox())?.y - 400)).toBeLessThan(450)
+      await link.waitFor()
+      expect(Math.abs((await link.boundingBox()).y - 400)).toBeLessThan(450)
     })
 
     test('keeps its position while the server does not answer', async () => {
@@ -92,6 +94,19 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
         await page.keyboard.press('Enter')
         await heading(page, verdict)
       }
+    })
+
+    test('shows in the form which entry point a verdict is about, and explains its marks', async () => {
+      const { page } = await open('#map')
+      await page.getByText(/open from outside \(✓\).*fails \(✕\).*not known \(\?\)/).waitFor()
+      await entryPointsOf('partner').filter({ hasText: 'node port' }).click()
+      await heading(page, /^The configuration allows it/)
+      const restriction = page.getByRole('button', { name: 'Only through its node port; remove' })
+      await page.locator('#ask-source').fill('8.8.8.8')
+      await restriction.click()
+      await restriction.waitFor({ state: 'hidden' })
+      await page.keyboard.press('Enter')
+      await expect.poll(() => page.url()).toMatch(/#explain\?from=8\.8\.8\.8&to=[^&]+$/)
     })
 
     test('gives each entry point its own verdict, and shows no assumed node port', async () => {
@@ -225,17 +240,74 @@ describe.skipIf(whyNoBrowser !== undefined)('the page', () => {
       const link = traceLink('explain', { from: 'deploy/shop/web', to: 'http://web:81' })
       await page.goto(`${(await startUi(path, '-f', '.')).url}${link}`)
       await page.locator('.inspector').getByRole('button', { name: 'Show Service shop/web' }).focus()
-      await page.evaluate("void document.addEventListener('close', () => (window.isClosed = true), true)")
       for (const port of [80, 9090]) {
-        await page.evaluate('window.isClosed = false')
         await page.keyboard.press('Enter')
         if (port !== 80) edit('web.yaml', 'port: 80', `port: ${port}`)
         await page.getByRole('dialog').getByText(`port: ${port}`).waitFor()
         await page.keyboard.press('Escape')
-        // Chromium fires `close` up to a frame later, which would also close a dialog that was requested meanwhile.
-        await expect.poll(() => page.evaluate('window.isClosed')).toBe(true)
         await expect.poll(focused).toBe('Show Service shop/web')
       }
+    })
+
+    test('a dialog that is requested in the frame in which the last one closed stays open', async () => {
+      const { page } = await open('#map')
+      await page.getByRole('button', { name: 'Show Service shop/tea', exact: true }).press('Enter')
+      await page.getByRole('dialog').getByText('kind: Service').waitFor()
+      await page.evaluate(`new Promise((closed) => {
+        const dialog = document.querySelector('dialog[open]')
+        dialog.addEventListener('close', () => requestAnimationFrame(() => requestAnimationFrame(closed)))
+        dialog.close()
+        document.querySelector('.service-name').click()
+      })`)
+      expect(await page.getByRole('dialog').isVisible()).toBe(true)
+    })
+
+    test('a closed dialog stays closed after an edit, also without the toggle events that Safari 18 lacks', async () => {
+      const { path, write } = createDirectory({ 'web.yaml': app('web') })
+      const { page } = session
+      await page.goto(`${(await startUi(path, '-f', '.')).url}#map`)
+      await page.evaluate("void addEventListener('beforetoggle', (event) => event.stopPropagation(), true)")
+      const closings = [
+        () => page.keyboard.press('Escape'),
+        () => page.getByRole('button', { name: 'Close', exact: true }).click(),
+        () => page.mouse.click(1, 1),
+      ]
+      for (const [at, close] of closings.entries()) {
+        await page.getByRole('button', { name: 'Show Service shop/web', exact: true }).press('Enter')
+        await page.getByRole('dialog').getByText('kind: Service').waitFor()
+        await close()
+        write('web.yaml', `${app('web')}\n---\n${app(`added${at}`)}`)
+        await page.locator('.service-name', { hasText: `added${at}` }).waitFor()
+        await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))')
+        expect(await page.getByRole('dialog').isVisible()).toBe(false)
+      }
+    })
+
+    test('closing a dialog whose finding was repaired leaves the focus in the view', async () => {
+      const { path, edit } = createDirectory({
+        'web.yaml': app('web').replace('selector: {app: web}', 'selector: {app: wbe}'),
+      })
+      const { page } = session
+      await page.goto(`${(await startUi(path, '-f', '.')).url}#findings`)
+      await page.locator('.finding').getByRole('button', { name: 'Show Service shop/web' }).press('Enter')
+      await page.getByRole('dialog').getByText('app: wbe').waitFor()
+      edit('web.yaml', 'wbe', 'web')
+      await page.getByText('No findings').waitFor()
+      await page.keyboard.press('Escape')
+      await expect.poll(focused).toBe('Findings')
+    })
+
+    test('the verdict is in sight after Enter in a window of 320 by 568 pixels', async () => {
+      const { page } = await open('#map')
+      await page.setViewportSize({ width: 320, height: 568 })
+      await page.locator('#ask-target').fill('https://shop.example.org/coffee')
+      await page.keyboard.press('Enter')
+      await page.locator('.verdict-line').waitFor()
+      const bottom = async () => {
+        const { y, height } = await page.locator('.verdict-line').boundingBox()
+        return Math.floor(y + height)
+      }
+      await expect.poll(bottom).toBeLessThanOrEqual(568)
     })
 
     test('Enter closes the suggestions', async () => {

@@ -39,7 +39,9 @@ function contentFaults(path) {
   ]
   const missing = wanted.filter((file) => !files.includes(`package/${file}`)).map((file) => `${file} is missing`)
   const known = /^package\/(?:(?:dist|src|daemons)\/|README\.md$|LICENSE$|package\.json$)/
-  const unwanted = files.filter((file) => !known.test(file) || /\.test(-d)?\.ts$|\.tsbuildinfo$/.test(file))
+  const unwanted = files.filter(
+    (file) => !known.test(file) || /\.test(-d)?\.ts$|\.tsbuildinfo$|\/(?:testdata|fixtures)\//.test(file),
+  )
   return [...missing, ...unwanted.map((file) => `${file} should not be there`)].map(
     (text) => `${basename(path)}: ${text}`,
   )

@@ -1,4 +1,4 @@
-// Finds the names that the user docs show. docs/api lists every export, and so does not count.
+// Finds the names that the user docs show.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { sourceFiles } from './source-files.mjs'
 export type Pages = ReadonlyMap<string, string>
 
 const userPage = /^(?:README\.md|(?:packages|apps)\/[^/]+\/README\.md|examples\/.*\.(?:md|ts|mjs)|docs\/.*\.md)$/
-const otherPage = /^docs\/(?:api\/|development\/|ARCHITECTURE\.md)/
+const otherPage = /^docs\/(?:development\/|ARCHITECTURE\.md)/
 /** The docs describe these entry points as a whole: the built-in resources, and the matchers. */
 const wholeEntry = /^informer\/resources$|\/vitest$/
 const codeBlock = /^ *```.*?^ *```/gms

@@ -30,7 +30,7 @@ const exceptions = [
   [/shorten-explanation|print-diagnosis|hop-path/, 'they only omit text that repeats'],
   [/kube-proxy-ts\/src\/report\/suggest-fix/, 'the messages are those of iptables and nft'],
   [
-    /starter\/propose-config|templating\/start-helm-chart|repository\/release-renderer/,
+    /starter\/propose-config|templating\/start-helm-chart|repository\/(?:release-renderer|chart-dependencies)|kustomize-copy/,
     'the messages are those of kustomize and Helm',
   ],
   [/values\/pattern/, 'its subject is that of a regex'],

@@ -17,9 +17,9 @@ export type CompatResult = Pick<ConformanceReport, 'suites' | 'total'> & {
 export type CompatResults = Readonly<Partial<Record<CompatMode, CompatResult>>>
 
 const originals: Readonly<Record<string, string>> = {
-  api: 'kube-apiserver 1.37.2',
+  api: 'kube-apiserver 1.37.4',
   dns: 'CoreDNS 1.15.0',
-  proxy: 'kube-proxy 1.37.2',
+  proxy: 'kube-proxy 1.37.4',
   ingress: 'ingress-nginx 1.15.1',
 }
 

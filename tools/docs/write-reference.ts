@@ -13,6 +13,7 @@ import { printErrorsPage } from '../reference/errors-page.ts'
 import { printFlagsPage } from '../reference/flags-page.ts'
 import { helmValuesFiles } from '../reference/helm-values.ts'
 import { printArchitecture } from '../reference/import-page.ts'
+import { printKnownKeys } from '../reference/known-keys-page.ts'
 import { printMetricsPage } from '../reference/metrics-page.ts'
 import { printProtocolsPage } from '../reference/protocols-page.ts'
 import {
@@ -29,6 +30,7 @@ const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const pages: ReadonlyMap<string, string | undefined> = new Map([
   ['docs/ARCHITECTURE.md', printArchitecture(readText('docs/ARCHITECTURE.md'))],
   ['docs/reference/diff-rules.md', printDiffRules(readText('docs/reference/diff-rules.md'))],
+  ['docs/reference/known-keys.md', printKnownKeys(readText('docs/reference/known-keys.md'))],
   ['docs/errors.md', await printErrorsPage(root)],
   ['docs/reference/dns-plugins.md', await printPluginsPage(root)],
   ['docs/reference/ingress-annotations.md', await printAnnotationsPage(root)],

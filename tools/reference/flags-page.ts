@@ -2,7 +2,7 @@
 
 import type { FlagDefinition, FlagTable } from '@kubewire/daemon-kit'
 import { flagTable as proxyFlags } from '@kubewire/iptables-gen/config'
-import { ingressFlags } from '@kubewire/nginx-gen'
+import { ingressFlags } from '@kubewire/nginx-gen/internal'
 import { flagTable as dnsFlags } from '../../apps/coredns-ts/src/flags.ts'
 import { page, table } from './registry-pages.ts'
 

@@ -7,7 +7,7 @@ import {
   createStreamingMetrics,
   type StreamingMetrics,
 } from '@kubewire/daemon-kit/internal'
-import { metricDefinitions } from '@kubewire/dns-core'
+import { metricDefinitions } from '@kubewire/dns-core/internal'
 import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metrics.ts'
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
 import { buildMetricDefinitions, requestLabelNames } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'

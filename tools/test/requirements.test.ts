@@ -17,7 +17,9 @@ it('installs neither a browser nor a name server for the quick run', () => {
 })
 
 it('installs every package for the whole run', () => {
-  expect(packagesFor(files, { withChecks: true })).toEqual(new Map([...systemPackages, ...testPackages]))
+  expect(packagesFor(files, { withChecks: true, withNewerNginx: true })).toEqual(
+    new Map([...systemPackages, ...testPackages]),
+  )
 })
 
 it('has the files that the quick run names', () => {

@@ -6,7 +6,8 @@
 // talks to the others through `options.workerGroup`, which is undefined in a single process.
 
 import { existsSync } from 'node:fs'
-import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
+import type { DnsServer } from '@kubewire/dns-core'
+import type { ErrorBoundary } from '@kubewire/dns-core/internal'
 import { Subject } from 'rxjs'
 import { readCorefile } from './config/corefile-files.ts'
 import type { DnsServeOptions } from './serve-options.ts'

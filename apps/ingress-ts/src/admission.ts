@@ -16,7 +16,8 @@ import {
 import { createHttpBudget } from '@kubewire/daemon-kit/internal'
 import type { ClusterSnapshot, Ingress } from '@kubewire/kube-model'
 import { type GatewayRoute, gatewayGroup, withoutGatewayKinds } from '@kubewire/kube-model/gateway'
-import type { Admission, ExtendedOptions } from '@kubewire/nginx-gen'
+import type { ExtendedOptions } from '@kubewire/nginx-gen'
+import type { Admission } from '@kubewire/nginx-gen/internal'
 import {
   admitRoute,
   admitWithOwnershipCheck,

@@ -10,7 +10,7 @@ import {
   type StreamingMetrics,
 } from '@kubewire/daemon-kit/internal'
 import type { Cluster } from '@kubewire/informer'
-import type { IngressFlags } from '@kubewire/nginx-gen'
+import type { IngressFlags } from '@kubewire/nginx-gen/internal'
 import { type ControllerLabels, type ControllerMetrics, createControllerMetrics } from './metrics/metrics.ts'
 import { createEventWriter, type EventWriter } from './report/events.ts'
 import { version } from './version.ts'

@@ -8,7 +8,7 @@ import { connect, createServer, type Server } from 'node:net'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { parseArgs } from 'node:util'
-import { ingressFlags, inspectState } from '@kubewire/nginx-gen'
+import { ingressFlags, inspectState } from '@kubewire/nginx-gen/internal'
 
 const usage =
   'Usage: dbg [--run-directory DIR] backends all|list|get NAME | certs get HOST | conf | general | end-sessions\n'

@@ -1,5 +1,5 @@
 import { parseFlags } from '@kubewire/daemon-kit'
-import { checkIngressFlags, ingressFlags } from '@kubewire/nginx-gen'
+import { checkIngressFlags, ingressFlags } from '@kubewire/nginx-gen/internal'
 import { describe, expect, it } from 'vitest'
 
 const errors = (...argv: readonly string[]): readonly string[] => {

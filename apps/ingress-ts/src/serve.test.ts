@@ -36,7 +36,7 @@ import {
   ruleTo,
   service,
 } from '@kubewire/kube-model/testing'
-import { ingressFlags } from '@kubewire/nginx-gen'
+import { ingressFlags } from '@kubewire/nginx-gen/internal'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import { withoutConfigId } from './nginx/config-id.ts'

@@ -6,7 +6,7 @@
 import { resolve } from 'node:path'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
-import type { IngressFlags } from '@kubewire/nginx-gen'
+import type { IngressFlags } from '@kubewire/nginx-gen/internal'
 import { allDynamicData, optionsOfExtension, type Pipeline, type PipelineChange } from '@kubewire/nginx-gen/internal'
 import { serveAdmission } from './admission.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'

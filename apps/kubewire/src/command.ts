@@ -25,6 +25,8 @@ export interface CliCommand {
    * project's kubewire.yaml. For any other command with the flag, run-cli.ts resolves it before calling `run`.
    */
   readonly handlesEnvFlag?: boolean
+  /** Whether the command keeps running and reads its input again. Each reading then downloads anew. */
+  readonly followsInput?: boolean
   readonly flags: FlagTable
   /** `never` stands for the erased flag types. The caller must pass values that were parsed with `flags`. */
   readonly run: (invocation: Invocation<never>) => Promise<ExitCode>
@@ -35,6 +37,7 @@ export function defineCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesArguments?: boolean
   readonly handlesEnvFlag?: boolean
+  readonly followsInput?: boolean
   readonly flags: T
   readonly run: (invocation: Invocation<T>) => Promise<ExitCode>
 }): CliCommand {

@@ -66,13 +66,16 @@ async function runCommandLine(
       throw new UsageError(`expected flags only, found ${quoteFound(argument)}; each file takes its own -f`)
     }
     const isVerbose = parsed.given.has('verbose')
-    return await command.run({
+    const invocation = {
       // `CliCommand` erases the type of each command's flag values to `never`.
       values: (await resolveFlagValues(command, parsed.values, parsed.given)) as never,
       explicitFlags: parsed.given,
       args: parsed.args,
       output: isVerbose ? { ...output, isVerbose } : output,
-    })
+    }
+    if (!('allow-downloads' in command.flags) || command.followsInput) return await command.run(invocation)
+    const { withSharedDownloads } = await import('@kubewire/manifests/internal')
+    return await withSharedDownloads(() => command.run(invocation))
   } catch (error) {
     return reportError(error, entry, output)
   }

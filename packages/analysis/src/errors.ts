@@ -6,6 +6,9 @@ export class ArgumentError extends Error {
   override readonly name: string = 'ArgumentError'
 }
 
+/** An argument is well formed, but the input has no such object or port, or several. */
+export class UnknownNameError extends ArgumentError {}
+
 /** An input cannot be read or used. */
 export class InputError extends Error {
   override readonly name = 'InputError'

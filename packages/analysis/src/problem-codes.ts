@@ -10,7 +10,8 @@ export const cliProblemCodes = {
   CLI_DUPLICATE_KEY: 'A YAML or JSON mapping repeats a key with another value. The last value is used, as by kubectl.',
   CLI_DUPLICATE_OBJECT: 'Two documents define the same kind, namespace and name. The last definition is used.',
   CLI_NOT_OURS: 'An Ingress has no class, or the class of another controller. It is ignored.',
-  CLI_NOT_RENDERED: 'No kustomization of a directory renders. Their bases are read without the overlays.',
+  CLI_NOT_RENDERED:
+    'No kustomization of a directory renders. Their bases are read instead, if kubectl is installed and renders those.',
   CLI_NO_PODS: 'The selector of a Service matches no Pod or workload in the files.',
   CLI_OBJECT_SHAPE:
     'The API server would reject the object: for example, a value has the wrong type or the name is missing.',
@@ -20,4 +21,6 @@ export const cliProblemCodes = {
   CLI_SUPPRESSION: 'A lint suppression annotation lacks a valid rule name, date or reason. It has no effect.',
   CLI_UNKNOWN_FIELD:
     'An object has an unknown field, usually a typo. The field is ignored here; `kubectl apply` rejects the object.',
+  CLI_UNRESOLVED_VARIABLE:
+    'A variable without a value makes an object unreadable, in a file that was passed by name. Give the value under `variables` in kubewire.yaml.',
 } as const

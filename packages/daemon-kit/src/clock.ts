@@ -1,5 +1,5 @@
 // Re-exports the informer's injectable clocks, so that a daemon and its watches can share one clock.
 
-export { type Clock, systemClock } from '@kubewire/informer'
-export { wallClockMs } from '@kubewire/informer/internal'
+export type { Clock } from '@kubewire/informer'
+export { systemClock, wallClockMs } from '@kubewire/informer/internal'
 export { type FakeClock, fakeClock } from '@kubewire/informer/testing'

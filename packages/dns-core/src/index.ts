@@ -27,7 +27,6 @@ export type { PluginCluster } from './extension/plugin-cluster.ts'
 export { type PluginKit, pluginKit } from './extension/plugin-kit.ts'
 export type { PluginWatch } from './extension/watched-kinds.ts'
 export { createPlugins } from './plan/create-plugins.ts'
-export { type MetricDefinition, metricDefinitions, monitoredTypes } from './chain/metric-definitions.ts'
 export type { ServerFacts } from './chain/plugin.ts'
 export type { ConfigureInput, PluginDefinition } from './chain/plugin-definition.ts'
 export type { ExchangeOptions, ExchangeResult, MetricsPort, Ports, Upstream } from './chain/ports.ts'
@@ -36,50 +35,27 @@ export type { ExchangeOptions, ExchangeResult, MetricsPort, Ports, Upstream } fr
 
 export type { Answer, DnsServer, Listener, RunningBlock } from './server/dns-server.ts'
 export { createDnsServer } from './server/dns-server.ts'
-export { createErrorBoundary, type ErrorBoundary } from './server/error-boundary.ts'
-export { blockName, explainQuery, type QueryExplanation } from './server/explain.ts'
+export { explainQuery, type QueryExplanation } from './server/explain.ts'
 export { type ListedZone, listClusterZones, printZone } from './server/list-cluster-zones.ts'
 export { type PlainWorld, plainPorts } from './server/plain-ports.ts'
 
-// Names, records, queries and replies, and their text
+// Names, records, queries and replies
 
-export { foldName, isUnder, type Name } from './message/name.ts'
+export type { Name } from './message/name.ts'
 export type { Outcome } from './message/outcome.ts'
 export type { PeerAddress, Query, Transport } from './message/query.ts'
 export { queryOf } from './message/query.ts'
 export type { DnsRecord, RecordData } from './message/record.ts'
-export { rcode, rcodeName, rrType, typeName, typeNumber } from './message/record-types.ts'
-export { type EncodedRecords, emptyReply, type Reply } from './message/reply.ts'
-export { parseRecord } from './zone/parse-record.ts'
-export { printRecord } from './zone/print-record.ts'
+export { rcode, rrType } from './message/record-types.ts'
+export type { EncodedRecords, Reply } from './message/reply.ts'
 
 // The records of a cluster
 
 export type { ClusterAccess, WatchedKind, WatchRequest, WatchScope } from './kube/cluster-view.ts'
-export { programmingLatency } from './kube/programming-latency.ts'
 export type { ZoneIndex } from './kube/zone-index.ts'
-export { createZoneIndex } from './kube/zone-index.ts'
 export type { ZoneOptions } from './kube/zone-options.ts'
 
-// The built-in plugins and their configuration
+// The memory limits in `Ports`
 
-export type { HealthConfig, PrometheusConfig, ReadyConfig, ReloadConfig } from './plugins/endpoints.ts'
-export { type ForwardConfig, forwardHosts } from './plugins/forward/forward-config.ts'
-export type { HttpsConfig } from './plugins/https.ts'
-export { isKubernetes } from './plugins/kubernetes/kubernetes.ts'
-export type { KubernetesConfig } from './plugins/kubernetes/kubernetes-config.ts'
-export { pluginRegistry } from './plugins/registry.ts'
-export type { TimeoutsConfig, TlsConfig } from './plugins/settings.ts'
-
-// For daemons: the wire format, pre-encoded responses, upstream connections and memory limits
-
-export { decodeMessage } from './wire/decode-message.ts'
-export { type Arrival, decodeQuery } from './wire/decode-query.ts'
-export { encodeQuery } from './wire/encode-query.ts'
-export { borrowEncodedReply, encodeReply } from './wire/writer.ts'
-export { HotAnswers, type HotArrival } from './hot/hot-answers.ts'
-export type { HotGroup } from './hot/response-entry.ts'
-export { ConnectionPool, type UpstreamEvents, type UpstreamSocket } from './upstream/connection-pool.ts'
-export { readResponse } from './upstream/exchange-result.ts'
 export type { Claim, FairHolder } from './limits/fair-holder.ts'
-export { ByteBudget, divideMemory, type MemoryLimits } from './limits/memory-limits.ts'
+export { ByteBudget } from './limits/memory-limits.ts'

@@ -27,13 +27,12 @@ export type {
   WatchFrame,
   WatchOptions,
 } from './api/source.ts'
-export { discoverGatewayKinds } from './gateway-kinds.ts'
 export type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 export { keyOf, objectKey } from '@kubewire/kube-model'
 
 // Errors
 
-export { errorOfStatus, isConflict, WatchError, type WatchErrorParts, type WatchStep } from './api/watch-error.ts'
+export { isConflict, WatchError, type WatchErrorParts, type WatchStep } from './api/watch-error.ts'
 export type { Status } from './api/status.ts'
 export { type InformerCode, informerCodes } from './problem-codes.ts'
 
@@ -57,8 +56,8 @@ export type { Lease, LeaseSpec } from './leader-election/lease-machine.ts'
 
 export { watchResource } from './watch/watch-resource.ts'
 export type { WatchResourceOptions } from './watch/watch-options.ts'
-export { type Backoff, exponentialBackoff } from './watch/backoff.ts'
+export type { Backoff } from './watch/backoff.ts'
 export type { Indexers, IndexFunction } from './store/index-table.ts'
 export type { Lister } from './store/lister.ts'
 export { createStore, type Store, type StoreOptions, type StoreWriter } from './store/store.ts'
-export { type Clock, systemClock } from './clock.ts'
+export type { Clock } from './clock.ts'

@@ -2,6 +2,7 @@
 // client-go's `SharedIndexInformer`.
 
 import type { KubeObject } from '@kubewire/kube-model'
+import { isUnsyncedKey } from '@kubewire/kube-model/internal'
 import { Observable, Subject } from 'rxjs'
 import type { InformerEvent } from './api/event.ts'
 import type { ResourceSource } from './api/source.ts'
@@ -34,7 +35,10 @@ export interface InformerOptions<T extends KubeObject, Index extends string> ext
  * complete when the informer is closed.
  */
 export interface Informer<T extends KubeObject, Index extends string = never> extends AsyncDisposable {
-  /** The cached objects, by name or index. They are shared and must not be modified. */
+  /**
+   * The cached objects, by name or index. They are shared and must not be modified. Until the informer has synced, the
+   * store is empty, and a generator such as `generateRules` rejects it.
+   */
   readonly store: Store<T, Index>
   /** Lists the cached objects by namespace and label selector. */
   readonly lister: Lister<T>
@@ -126,6 +130,9 @@ export function createOwnedInformer<T extends KubeObject, Index extends string>(
     ...(options.indexers === undefined ? {} : { indexers: options.indexers }),
     onError: reportError,
   })
+  // Unlike `hasSynced`, this changes before the subscribers get the events of the first list.
+  let isUnsynced = true
+  Object.defineProperty(store, isUnsyncedKey, { get: () => isUnsynced })
   // One watch event can change many objects, as the end of a list does. The store is updated first, and the changes are
   // then published as one array. A subscriber that joins `events$` during its delivery gets those objects from the
   // store and none of the array, so it sees no duplicates.
@@ -171,6 +178,7 @@ export function createOwnedInformer<T extends KubeObject, Index extends string>(
       runningWatch = runWatch(source, options, {
         onEvent: (event) => {
           const events = writer.apply(event)
+          if (event.type === 'initDone') isUnsynced = false
           if (events.length > 0) batches.next(events)
         },
         onError: (error) => {
@@ -201,10 +209,4 @@ export function createOwnedInformer<T extends KubeObject, Index extends string>(
     [Symbol.asyncDispose]: () => informer.close(),
   }
   return informer
-}
-
-declare global {
-  // Declares `AsyncDisposable` for projects whose older `lib` and @types/node lack it. Elsewhere this empty interface
-  // merges with the real declaration.
-  interface AsyncDisposable {}
 }

@@ -1,5 +1,6 @@
 // Internal exports for the daemons. They may change in any release.
 
+export { errorOfStatus } from './api/watch-error.ts'
 export {
   explainSmallKey,
   readSystemCaCertificates,
@@ -7,4 +8,6 @@ export {
   splitPemCertificates,
   verifyHostname,
 } from './client/transport/go-trust.ts'
-export { wallClockMs } from './clock.ts'
+export { systemClock, wallClockMs } from './clock.ts'
+export { discoverGatewayKinds } from './gateway-kinds.ts'
+export { exponentialBackoff } from './watch/backoff.ts'

@@ -11,7 +11,7 @@ import {
   parseCidr,
   quoteFound,
 } from '@kubewire/kube-model'
-import { copyKnownOptions, misspeltOptionWarnings } from '@kubewire/kube-model/internal'
+import { copyKnownOptions, misspeltOptionWarnings, type Optional } from '@kubewire/kube-model/internal'
 import {
   addWarningsAndPositions,
   indexObjects,
@@ -22,6 +22,7 @@ import { missingClusterIpProblems } from './build-ruleset-once.ts'
 import { isNftRuleset } from './nftables/parse-ruleset.ts'
 import type { BuiltRuleset } from './proxy/build-ruleset.ts'
 import type { LocalDetector } from './proxy/local-traffic.ts'
+import { nodePortAddresses } from './proxy/node-addresses.ts'
 import { type ProxyOptions, proxyOptions } from './proxy/options.ts'
 import { createRulesEngine, type RulesEngine } from './rules-engine.ts'
 import {
@@ -32,24 +33,24 @@ import {
 } from './service-warnings.ts'
 
 /** The options of `generateRules`. The default `family` is 4; the others have kube-proxy's defaults. */
-export interface GenerateRulesOptions extends Partial<ProxyOptions> {
+export interface GenerateRulesOptions extends Optional<ProxyOptions> {
   /** The proxy mode, which decides whether the text is for iptables-restore or nft. The default is `iptables`. */
-  readonly mode?: 'iptables' | 'nftables'
+  readonly mode?: 'iptables' | 'nftables' | undefined
   /**
    * Invents the cluster IPs and endpoints that manifests lack. Do not use the result for real traffic. The default is
    * false.
    */
-  readonly isPreview?: boolean
+  readonly isPreview?: boolean | undefined
   /**
    * The Pod network, such as `10.244.0.0/16`. If set, traffic to a cluster IP from outside this range is masqueraded.
    */
-  readonly clusterCidr?: string
+  readonly clusterCidr?: string | undefined
   /**
    * The rules that are already loaded: the output of `iptables-save`, or of `nft list ruleset` in nftables mode. The
    * generated text then contains only the difference. Without this option, a second load in iptables mode duplicates
    * the jumps from built-in chains and leaves unused chains behind. In nftables mode, it resets session affinity.
    */
-  readonly installed?: string
+  readonly installed?: string | undefined
   /**
    * An earlier result of `generateRules`, whose work is reused. Objects are compared by identity, so replace a changed
    * object instead of mutating it, as an informer does.
@@ -78,7 +79,7 @@ const stateByResult = new WeakMap<GeneratedRules, { readonly input: ReadObjectsR
  * Generates kube-proxy's rules for Services and EndpointSlices, including the jumps from the built-in chains. It does
  * not load them.
  *
- * @throws Error if an option is invalid. Invalid objects are reported in `problems` instead.
+ * @throws Error if an option is invalid, or an informer has not synced. Invalid objects are reported in `problems` instead.
  * @example
  * ```ts
  * import { execFileSync } from 'node:child_process'
@@ -104,9 +105,14 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
   if (mode !== 'iptables' && mode !== 'nftables')
     throw new Error(`expected iptables or nftables as mode, got ${quoteFound(mode)}`)
   if (family !== 4 && family !== 6) throw new Error(`expected the number 4 or 6 as family, got ${quoteFound(family)}`)
+  // kube-proxy's default in nftables mode is `primary`, which selects all addresses if the node's IP is unknown.
+  const nodeIps = options.nodeIp?.family === family ? [options.nodeIp] : []
   const resolvedOptions = proxyOptions({
     family,
     nodeName,
+    ...(mode === 'nftables' && {
+      nodePortAddresses: nodePortAddresses(['primary'], family, nodeIps, nodeIps).addresses,
+    }),
     ...(clusterCidr && { detector: parseClusterCidrDetector(clusterCidr, family) }),
     ...copyKnownOptions(otherOptions, optionNames),
   })

@@ -11,15 +11,20 @@ export interface Packet {
   readonly entry: 'local' | 'arriving'
   /** The protocol name in lower case, such as `tcp`, `udp`, `sctp` or `icmp`. */
   readonly protocol: string
+  /** The source address, from `parseIp`. */
   readonly source: Ip
+  /** The destination address, from `parseIp`. */
   readonly destination: Ip
+  /** Absent for a protocol without ports. */
   readonly sourcePort?: number
+  /** Absent for a protocol without ports. */
   readonly destinationPort?: number
   /**
    * The interface on which the packet arrives. If absent, the iptables simulator follows both branches of an interface
    * match.
    */
   readonly inInterface?: string
+  /** The interface on which the packet leaves. */
   readonly outInterface?: string
   /** The 32-bit packet mark. The default is 0. */
   readonly mark?: number

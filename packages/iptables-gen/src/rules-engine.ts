@@ -3,7 +3,7 @@
 // Service changes. The daemon, kube-proxy-ts, uses the same builder and planners without this cache, because it prints
 // only differences.
 
-import type { IpFamily, WithProblems } from '@kubewire/kube-model'
+import { type IpFamily, quoteFound, type WithProblems } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
 import { createCachingTableBuilder } from './nftables/build-table.ts'
 import type { NftOptions } from './nftables/nft-options.ts'
@@ -29,7 +29,7 @@ export interface RulesEngine {
   /**
    * Prints the input for iptables-restore. `installed` is the output of iptables-save, or empty.
    *
-   * @throws Error if `installed` says that iptables-save could not print the nat or filter table
+   * @throws Error if `installed` says that iptables-save could not print the nat or filter table, or is in another format
    */
   printIptables(built: BuiltRuleset, installed: string): WithProblems<string>
   /** Prints the input for `nft -f`. `installed` is the output of `nft list ruleset`, or empty. */
@@ -60,6 +60,10 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
       const unprintedTable = unprintedTables(installed).find((table) => table === 'nat' || table === 'filter')
       if (unprintedTable !== undefined)
         throw new Error(`installed lacks the table ${unprintedTable}: iptables-save cannot print it`)
+      // Other text would be read as no rules, and loading the result would duplicate the jumps.
+      const content = /^\s*\*/m.test(installed) ? undefined : /^\s*([^#\s].*)/m.exec(installed)?.[1]
+      if (content !== undefined)
+        throw new Error(`expected the output of iptables-save as installed, got ${quoteFound(content)} and no table`)
       const saved = parseSave(installed, { family })
       return { value: printRestoreInput(saved.value, ruleset), problems: saved.problems }
     },

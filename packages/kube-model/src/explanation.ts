@@ -47,7 +47,8 @@ export function printExplanation(explanation: Explanation, indent = 0): string {
   return `${escapeLine(line)}\n` + steps.map((step) => printExplanation(step, indent + 1)).join('')
 }
 
-/** Prints a probability from 0 to 1 as a percentage, such as `33.3%` or `50%`. */
+/** Prints a probability from 0 to 1 as a percentage, such as `33.3%`, `50%` or, instead of rounding to all, `99.99%`. */
 export function printPercent(probability: number): string {
-  return `${(probability * 100).toFixed(1).replace(/\.0$/, '')}%`
+  const rounded = [1, 2, 3, 4].map((decimals) => Number((probability * 100).toFixed(decimals)))
+  return `${rounded.find((percent) => percent > 0 && percent < 100) ?? rounded[0]}%`
 }

@@ -1,5 +1,6 @@
 // Exports for Kubewire's own packages. They may change in any release.
 
+export { dnsLabelProblem } from './api/validate-meta.ts'
 export {
   builtInApiVersions,
   groupOf,
@@ -25,7 +26,7 @@ export { meetsNodeRequirement } from './labels.ts'
 export { LimitError } from './limit-error.ts'
 export { memoizeByIdentity, memoizeByIdentityAndInput, once } from './memoize.ts'
 export { messageOf } from './message-of.ts'
-export { copyKnownOptions, misspeltOptionWarnings, withoutUndefined } from './options.ts'
+export { copyKnownOptions, misspeltOptionWarnings, type Optional, withoutUndefined } from './options.ts'
 export { findObjectWithClosestName, printObjectName } from './places/closest-named.ts'
 export { type ConnectionEnd, parseConnectionEnd } from './places/parse-connection-end.ts'
 export { ConnectionEndError } from './places/place-error.ts'
@@ -34,3 +35,4 @@ export { isAccessControlKey, normalizeObject, normalizeObjects, withoutNulls } f
 export { skippedObjectErrors } from './snapshot.ts'
 export { expectSynchronous, nestedValuesOf } from './synchronous.ts'
 export { type MatchResult, normalizeMatcherInput } from './testing/match-result.ts'
+export { isUnsyncedKey } from './unsynced.ts'

@@ -4,6 +4,9 @@
 import { nearestWord } from './nearest-word.ts'
 import type { Problem } from './problem.ts'
 
+/** Like `Partial`, but a value may also be `undefined` under `exactOptionalPropertyTypes`. */
+export type Optional<T> = { readonly [Name in keyof T]?: T[Name] | undefined }
+
 /** Removes the options whose value is `undefined`, which would otherwise override their defaults in a spread. */
 export function withoutUndefined<T extends object>(options: T | undefined): T {
   return Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== undefined)) as T
@@ -13,9 +16,12 @@ export function withoutUndefined<T extends object>(options: T | undefined): T {
  * Returns a deep copy of the options named in `knownNames`. A generator keeps the copy to detect changed options on its
  * next call, which then works even if the caller mutates and reuses its object.
  */
-export function copyKnownOptions<T extends object>(options: T, knownNames: readonly string[]): T {
-  return deepCopy(Object.fromEntries(Object.entries(options).filter(([name]) => knownNames.includes(name)))) as T
+export function copyKnownOptions<T extends object>(options: T, knownNames: readonly string[]): Defined<T> {
+  const known = Object.entries(options).filter(([name]) => knownNames.includes(name))
+  return deepCopy(Object.fromEntries(known)) as Defined<T>
 }
+
+type Defined<T> = { [Name in keyof T]: Exclude<T[Name], undefined> }
 
 // Copies arrays and plain objects, without `undefined` properties. Anything else, such as a function or Map, is shared.
 function deepCopy(value: unknown): unknown {

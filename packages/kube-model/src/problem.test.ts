@@ -66,3 +66,7 @@ it('an explanation is an indented list of steps with their reasons', () => {
   )
   expect([printPercent(0.5), printPercent(0.0005), printPercent(1)]).toEqual(['50%', '0.1%', '100%'])
 })
+
+it('rounds no share to all or nothing', () => {
+  expect([0.9999, 0.0001, 1 - 1e-12, 0].map(printPercent)).toEqual(['99.99%', '0.01%', '100%', '0%'])
+})

@@ -2,9 +2,11 @@
 // restores a missing `kind`, and repairs null or undefined values in string maps such as labels. It also rejects
 // objects that are circular or too large. The entry points are `normalizeObject` and `normalizeObjects`.
 
+import { kindOfModel } from './client-node-models.ts'
 import { manifestLimits } from './decode/document.ts'
 import type { AnyObject, KubeObject } from './objects/meta.ts'
 import type { Problem } from './problem.ts'
+import { rejectUnsyncedStore } from './unsynced.ts'
 
 /**
  * Normalizes objects with `normalizeObject`, and returns an error for each one that has no kind or is too large. An
@@ -17,6 +19,7 @@ export function normalizeObjects(
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
 } {
+  rejectUnsyncedStore(rawObjects)
   const objects: KubeObject[] = []
   const problems: Problem[] = []
   for (const item of rawObjects) {
@@ -36,8 +39,7 @@ export function normalizeObjects(
           ...(namespace == null ? {} : { namespace }),
         },
         path: sizeError === undefined ? 'kind' : '',
-        message:
-          sizeError ?? 'expected an object with a kind; the items of a list response need the kind of their list',
+        message: sizeError ?? 'expected an object with a kind; pass a list response whole, not its items',
         fallback: 'this object is skipped',
       })
     }
@@ -55,11 +57,10 @@ export function normalizeObject(object: AnyObject): KubeObject {
 }
 
 /**
- * Returns an object's kind. An item of a list from @kubernetes/client-node has no `kind`, so it is taken from the class
- * name, such as `V1Service`.
+ * Returns an object's kind. An item of a list from @kubernetes/client-node has no `kind`, so it is taken from its class.
  */
 export function kindOf(object: AnyObject): string | undefined {
-  const kind = object.kind || /^V1([A-Z]\w+)$/.exec(object.constructor?.name ?? '')?.[1]
+  const kind = object.kind || kindOfModel(object.constructor)
   return typeof kind === 'string' ? kind : undefined
 }
 

@@ -21,6 +21,8 @@ export interface Kustomization {
    * those of patches, come first, because an error message quotes the first entry.
    */
   readonly remoteRefs: readonly string[]
+  /** The entries of `helmCharts` that kustomize would download. */
+  readonly remoteCharts: readonly HelmChartEntry[]
   /** The fields without the remote resources and charts, or `undefined` if rendering may still need a download. */
   readonly offlineFields: UnvalidatedFields | undefined
 }
@@ -87,7 +89,7 @@ export function buildKustomization(file: string, fields: UnvalidatedFields): Kus
   const charts = chartsOf(fields, directory)
   const remoteResources = resourceFields.flatMap((key) => stringsOf(fields[key])).filter(isRemote)
   const otherRemotes = paths.filter((path) => isRemote(path) && !remoteResources.includes(path))
-  const remoteCharts = charts.filter((chart) => chart.isRemote).map(({ name }) => name)
+  const remoteCharts = charts.filter((chart) => chart.isRemote)
   const withoutRemotes: Record<string, unknown> = { ...fields }
   for (const key of resourceFields) withoutRemotes[key] = listOf(fields[key]).filter((path) => !isRemote(path))
   withoutRemotes['helmCharts'] = charts.filter((chart) => !chart.isRemote).map(({ entry }) => entry)
@@ -105,7 +107,8 @@ export function buildKustomization(file: string, fields: UnvalidatedFields): Kus
     fields,
     localPaths: absolutePaths.filter((path) => existsSync(path)),
     chartPaths,
-    remoteRefs: [...otherRemotes, ...remoteResources, ...remoteCharts],
+    remoteRefs: [...otherRemotes, ...remoteResources, ...remoteCharts.map(({ name }) => name)],
+    remoteCharts,
     offlineFields: needsDownload ? undefined : withoutRemotes,
   }
 }
@@ -119,7 +122,7 @@ function isRemotePath(path: unknown, directory: string): boolean {
 }
 
 /** An `entry` of `helmCharts`. `path` is where kustomize looks for the chart before it downloads it. */
-interface HelmChartEntry {
+export interface HelmChartEntry {
   readonly entry: unknown
   readonly path: string
   readonly name: string

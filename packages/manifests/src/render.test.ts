@@ -61,6 +61,7 @@ it.each([
     /^helm template .* chart: Error: in line 1 # Warning is no value$/,
   ],
   [null, '# Warning: old\n', /chart: killed$/],
+  [1, 'E0109 15:54:39.417689   19543 run.go:72] "command failed"\n', /chart: "command failed"$/],
 ])('the failure %s with the output %j is told in one line', (code, stderr, message) => {
   const rendering = startHelmTemplate(
     workspaceOf({ stdout: 'half', stderr, failure: { code, message: 'killed' } }),

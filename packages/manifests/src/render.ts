@@ -199,6 +199,8 @@ export function startProgram(
       )
     const errorText = stderr
       .replaceAll(/^# Warning.*/gm, '')
+      // The header of a klog line has the time and the process ID, which would differ in each run.
+      .replaceAll(/^[IWEF]\d{4} [\d:.]+ +\d+ \S+\] /gm, '')
       .trim()
       .replaceAll(/\s+/g, ' ')
     throw new InputError(`${program} ${args[0]} failed for ${directory}: ${errorText || failure.message}`)

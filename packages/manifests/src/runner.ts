@@ -104,7 +104,8 @@ export function createProgramRunner(limit: number = availableParallelism()): Pro
     start: (program, args, env = {}) => {
       const options = {
         encoding: 'utf8',
-        env: { ...process.env, ...env },
+        // With Go's default, kubectl and helm spend a third of a short run collecting garbage.
+        env: { GOGC: '400', ...process.env, ...env },
         maxBuffer: manifestLimits.maxBytes,
         timeout: timeoutMs,
       } as const

@@ -62,8 +62,11 @@ export const matchers: {
    * Asserts that a client cannot reach the Pods of a Service or workload on any port, address, Ingress or route. Use it
    * for security rules: `.not.toReach` checks only one connection.
    *
-   * A pass means that the protections in the files deny this client, under the premises and assumptions of
-   * docs/reference/assumptions.md. A Pod that forwards requests, such as a tunnel, is a client of its own.
+   * A pass means that the protections written in your files deny this client on the paths that Kubewire follows:
+   * Services, Ingresses, routes and NetworkPolicies. It does not prove that the site is unreachable. Kubewire trusts that
+   * your controller and cloud are the ones that these settings are for, that they apply them unchanged, and that your
+   * login service refuses strangers. It does not follow unrendered charts, operators, tunnels, routers or cloud
+   * resources. It does not check what you list under `private` or `reviewed`.
    *
    * @example
    * assertThat(cluster).toIsolate('deploy/shop/web', 'sts/shop/db')

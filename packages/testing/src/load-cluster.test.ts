@@ -84,6 +84,27 @@ it('snapshots have names for assumed addresses, and do not depend on the time', 
   expect(() => cluster.nginxConfig({ host: 'shop.example.com' })).toThrow('expected a host among')
 })
 
+it('nftables rules have names for assumed addresses, also in the names of chains', () => {
+  const objectOf = (kind, spec) => ({ apiVersion: 'v1', kind, metadata: { name: 'web', labels: { app: 'web' } }, spec })
+  const dualStack = loadCluster([
+    objectOf('Pod', { containers: [{ name: 'web', image: 'web' }] }),
+    objectOf('Service', {
+      ipFamilyPolicy: 'RequireDualStack',
+      sessionAffinity: 'ClientIP',
+      selector: { app: 'web' },
+      ports: [{ port: 80 }],
+    }),
+  ])
+  for (const family of [4, 6]) {
+    const rules = dualStack.rules({ mode: 'nftables', family })
+    expect(rules).toMatch(/^add element ip6? kube-proxy cluster-ips \{ <svc\/default\/web> \}$/m)
+    expect(rules).toMatch(/ endpoint-\S+__<pod\/default\/web>\/80 .* dnat to \[?<pod\/default\/web>\]?:80$/m)
+    expect(rules).not.toMatch(/10\.(?:96|244)\.|fd00/)
+  }
+  expect(dualStack.rules({ mode: 'iptables' })).toBe(dualStack.rules())
+  expect(() => dualStack.rules({ mode: 'nft' })).toThrow('expected iptables or nftables as mode')
+})
+
 it('files that cannot be understood throw', () => {
   expect(() => loadCluster(scratch)).toThrow('found none')
   writeFileSync(join(scratch, 'a.yaml'), 'apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {ports: 80}\n')

@@ -1,4 +1,4 @@
-// Prints the iptables rules, DNS zones and nginx configuration of a cluster that is simulated from manifests, for
+// Prints the Service rules, DNS zones and nginx configuration of a cluster that is simulated from manifests, for
 // snapshot tests such as jest's `toMatchSnapshot`. The text is the same on every run. Manifests usually lack Pod and
 // Service addresses, so the simulation assumes some; rules and zones show these as the names of their objects.
 //
@@ -9,20 +9,25 @@ import {
   createClusterDns,
   forwardLookupZones,
   isAnalysedKind,
-  proxyOptionsOf,
+  nftOptionsOf,
   type SimulatedCluster,
 } from '@kubewire/analysis/internal'
 import { printZone } from '@kubewire/dns-core'
-import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
+import { buildNftTable, buildRuleset, printRestore } from '@kubewire/iptables-gen'
+import { planNftLoad } from '@kubewire/iptables-gen/internal'
 import { type IpFamily, keyOf } from '@kubewire/kube-model'
 import { appliedObjects, assumedPods } from '@kubewire/kube-model/infer'
 import { type Model, printConfig, renderConfig } from '@kubewire/nginx-gen'
 import { withoutProtocolPools } from '@kubewire/nginx-gen/internal'
 
-/** Returns the node's rules in the format of iptables-restore. */
-export function printRules(input: Input, node: string, family: IpFamily): string {
-  const { ruleset } = buildRuleset(input.snapshot, proxyOptionsOf(input.snapshot, { node }, family))
-  return replaceAssumedAddresses(printRestore(ruleset), input)
+/** Returns the node's rules as the input of iptables-restore or nft. Throws `ArgumentError` for an unknown mode. */
+export function printRules(input: Input, node: string, family: IpFamily, mode: string): string {
+  if (mode !== 'iptables' && mode !== 'nftables')
+    throw new ArgumentError(`expected iptables or nftables as mode, found ${JSON.stringify(mode)}`)
+  const options = nftOptionsOf(input, { node, ...(mode === 'nftables' && { nftablesLayout: 'kube-proxy' }) }, family)
+  const { ruleset, ports } = buildRuleset(input.snapshot, options)
+  const text = mode === 'iptables' ? printRestore(ruleset) : planNftLoad(undefined, buildNftTable(ports, options))
+  return replaceAssumedAddresses(text, input)
 }
 
 /**
@@ -82,8 +87,10 @@ function replaceAssumedAddresses(text: string, { objects, snapshot, problems }: 
     const service = snapshot.services.get(object.name, object.namespace) ?? {}
     for (const ip of service.spec?.clusterIPs ?? []) names.set(ip, `svc/${keyOf(service)}`)
   }
-  // Matches every IPv4 address, and the IPv6 addresses that start with `fd00:10:`, as all assumed ones do.
-  return text.replaceAll(/\b(?:\d+\.){3}\d+\b|\bfd00:10:[\da-f:]+/g, (ip) =>
-    names.has(ip) ? `<${names.get(ip)}>` : ip,
-  )
+  // Matches every IPv4 address, and the IPv6 addresses that start with `fd00:10:`, as all assumed ones do. In the name
+  // of an nftables chain or set, the address follows `__`, and has dots for colons.
+  return text.replaceAll(/(?<=__)fd00\.10\.[\da-f.]+|(?:\b|(?<=__))(?:\d+\.){3}\d+\b|\bfd00:10:[\da-f:]+/g, (found) => {
+    const name = names.get(found.startsWith('fd00.') ? found.replaceAll('.', ':') : found)
+    return name === undefined ? found : `<${name}>`
+  })
 }

@@ -14,6 +14,7 @@ export interface ReachMatchers {
   /**
    * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes. With `.not`,
    * asserts that the connection certainly fails. An uncertain result throws in both cases. It must be awaited.
+   * A pass of `.not` promises no more than one of `toIsolate`.
    *
    * @param from - `deploy/shop/web`, `pod/shop/web-0`, an address, or `''` for a client on the internet
    * @param to - a URL, `HOST:PORT` or `svc/shop/db:5432`
@@ -23,8 +24,11 @@ export interface ReachMatchers {
    * Asserts that a client cannot reach the Pods of a Service or workload on any port, address, Ingress or
    * route. It throws, even with `.not`, if the manifests do not determine the result or lack either end.
    *
-   * A pass means that the protections in the files deny this client, under the premises and assumptions of
-   * docs/reference/assumptions.md. A Pod that forwards requests, such as a tunnel, is a client of its own.
+   * A pass means that the protections written in your files deny this client on the paths that Kubewire follows:
+   * Services, Ingresses, routes and NetworkPolicies. It does not prove that the site is unreachable. Kubewire trusts that
+   * your controller and cloud are the ones that these settings are for, that they apply them unchanged, and that your
+   * login service refuses strangers. It does not follow unrendered charts, operators, tunnels, routers or cloud
+   * resources. It does not check what you list under `private` or `reviewed`.
    *
    * @param from - as for `toReach`
    * @param to - `svc/shop/db` or `sts/shop/db`
@@ -33,7 +37,8 @@ export interface ReachMatchers {
   /**
    * Asserts that a URL denies a client without a password, a session or a client certificate. It throws, even with
    * `.not`, if the manifests do not determine the result. If the Ingress has the annotation `satisfy: any`, an allowed
-   * address needs no login, so give the client's address as `options.from`.
+   * address needs no login, so give the client's address as `options.from`. A pass promises no more than one of
+   * `toIsolate`.
    */
   toRequireLogin(url: string, options?: LoginOptions): void
 }

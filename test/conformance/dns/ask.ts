@@ -2,7 +2,8 @@
 
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
-import { decodeMessage, rrType } from '@kubewire/dns-core'
+import { rrType } from '@kubewire/dns-core'
+import { decodeMessage } from '@kubewire/dns-core/internal'
 
 /** Where the server is. */
 export interface AskTarget {

@@ -1,7 +1,8 @@
 // Observes one server block of one program: what its clients get, and what its upstreams receive.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { encodeQuery, queryOf, rrType } from '@kubewire/dns-core'
+import { queryOf, rrType } from '@kubewire/dns-core'
+import { encodeQuery } from '@kubewire/dns-core/internal'
 import { askOverTcp, askOverUdp } from '../../conformance/dns/ask.ts'
 import { questionEnd } from '../../dns/mock-upstream.ts'
 import type { Certificate } from '../../dns/other-servers.ts'

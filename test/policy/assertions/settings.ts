@@ -1,6 +1,7 @@
 // Values for the annotations and ConfigMap keys of the registries. Every URL and address names a mock of the test.
 
-import { annotations, settings } from '@kubewire/nginx-gen'
+import { annotations } from '@kubewire/nginx-gen'
+import { settings } from '@kubewire/nginx-gen/internal'
 import type { Seeded } from '../../differential/seeded.ts'
 import { loginUrl, mirrorUrl } from './mocks.ts'
 import { httpSnippets, locationSnippets, privilegedSnippets, serverSnippets } from './snippets.ts'

@@ -181,7 +181,9 @@ export async function closedVerdicts(cluster: ClusterUnderTest, sites: readonly 
   const verdictsOf = async ({ name, scheme = 'http' }: Site): Promise<string[]> => {
     const to = `${scheme}://${name}.test/`
     const results = {
-      explain: (await explain(cluster.input, { from: client, to, credentials: ['none'] })).verdict === 'fails',
+      explain:
+        (await explain(cluster.input, { from: client, to, credentials: ['none'] }, cluster.explainOptions)).verdict ===
+        'fails',
       'not.toReach': await passes(() => assertThat(cluster).not.toReach(client, to)),
       toIsolate: await passes(() => assertThat(cluster).toIsolate(client, `svc/shop/${name}`)),
       toRequireLogin: await passes(() => assertThat(cluster).toRequireLogin(to, { from: client })),

@@ -1,6 +1,7 @@
 // Seeded clusters of Ingresses and a route, and edits of one field each. Annotations and keys come from the registry.
 
-import { annotations, settings } from '@kubewire/nginx-gen'
+import { annotations } from '@kubewire/nginx-gen'
+import { settings } from '@kubewire/nginx-gen/internal'
 import type { Seeded } from '../../differential/seeded.ts'
 import { addresses, configMap, ingress, route } from '../../ingress/lab/objects.ts'
 

@@ -1,6 +1,6 @@
 // The ways in which a repository spreads a cluster over files.
 
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { type Fields, fieldsAt, textAt } from '../../releases/fields.ts'
 
 export interface Layout {
@@ -30,6 +30,16 @@ function openStage(directory: string, namespace: string): Record<string, string>
     spec,
   }
   return { ...kustomization(directory, 'open.yaml'), [`${directory}/open.yaml`]: print(policy) }
+}
+
+/** An overlay of an application's base, with a ConfigMap that differs in each profile. */
+function profile(application: string, size: string): Record<string, string> {
+  const directory = `${application}/profiles/${size}/overlays/prod`
+  const sizes = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: basename(application) }, data: { size } }
+  return {
+    [`${directory}/kustomization.yaml`]: 'resources:\n- ../../../../base\n- size.yaml\n',
+    [`${directory}/size.yaml`]: print(sizes),
+  }
 }
 
 const repoURL = 'https://git.example.org/deploy.git'
@@ -76,6 +86,25 @@ export const layouts: Record<string, Layout> = {
     deploy: (file) => ({
       ...kustomization(dirname(file), 'all.yaml'),
       ...openStage(dirname(file).replace('/prod/', '/dev/'), file.split('/')[3] ?? ''),
+    }),
+  },
+  'with profiles': {
+    fileOf: (one) => `k8s/apps/${scopeOf(one)}/base/all.yaml`,
+    sourceOf: (file) => `${dirname(dirname(file))}/profiles/small/overlays/prod`,
+    deploy: (file) => ({
+      ...kustomization(dirname(file), 'all.yaml'),
+      ...profile(dirname(dirname(file)), 'small'),
+      ...profile(dirname(dirname(file)), 'large'),
+    }),
+  },
+  'with the policies apart': {
+    fileOf: (one) =>
+      kindOf(one) === 'networkpolicy' ? 'k8s/environments/prod/all.yaml' : `k8s/apps/${scopeOf(one)}/base/all.yaml`,
+    sourceOf: (file) => (file.includes('/apps/') ? `${dirname(dirname(file))}/overlays/prod` : dirname(file)),
+    deploy: (file) => ({
+      ...kustomization(dirname(file), 'all.yaml'),
+      ...(file.includes('/apps/') && kustomization(`${dirname(dirname(file))}/overlays/prod`, '../../base')),
+      ...openStage('k8s/environments/dev', 'data'),
     }),
   },
   'with an ApplicationSet': {

@@ -1,7 +1,8 @@
 // Connects every plugin that reads Kubernetes objects to its API server.
 
-import type { ClusterAccess, KubernetesConfig, Ports } from '@kubewire/dns-core'
+import type { ClusterAccess, Ports } from '@kubewire/dns-core'
 import type { PlannedPlugin, ServerPlan } from '@kubewire/dns-core/corefile'
+import type { KubernetesConfig } from '@kubewire/dns-core/internal'
 import type { ClusterLease } from './shared-clusters.ts'
 
 /**

@@ -1,6 +1,6 @@
 // Tests the rate limits and metrics of API requests, against a fake cluster whose responses the test releases.
 
-import { type MetricDefinition, metricDefinitions } from '@kubewire/dns-core'
+import { type MetricDefinition, metricDefinitions } from '@kubewire/dns-core/internal'
 import type { Cluster, ListPage, ResourceSource } from '@kubewire/informer'
 import { Services } from '@kubewire/informer/resources'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'

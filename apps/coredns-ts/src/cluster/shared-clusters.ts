@@ -3,7 +3,8 @@
 // not a Kubernetes Lease). A reload takes its lease before the old one is closed, so if it watches the same objects, it
 // starts with the existing data and sends no request to the API server.
 
-import { type ClusterAccess, createZoneIndex, type Ports, type WatchRequest, type ZoneIndex } from '@kubewire/dns-core'
+import type { ClusterAccess, Ports, WatchRequest, ZoneIndex } from '@kubewire/dns-core'
+import { createZoneIndex } from '@kubewire/dns-core/internal'
 import { readCredentialFiles } from './credential-files.ts'
 import type { ObjectWatch, PluginObjectSink, PluginResource } from './watch-objects.ts'
 

@@ -4,15 +4,8 @@
 
 import type { Log } from '@kubewire/daemon-kit'
 import { pagedListOptions, reportWatchFailures } from '@kubewire/daemon-kit/internal'
-import {
-  type ErrorBoundary,
-  type MetricsPort,
-  programmingLatency,
-  type WatchedKind,
-  type WatchRequest,
-  type ZoneIndex,
-} from '@kubewire/dns-core'
-import { triggerTimeMs } from '@kubewire/dns-core/internal'
+import type { MetricsPort, WatchedKind, WatchRequest, ZoneIndex } from '@kubewire/dns-core'
+import { type ErrorBoundary, programmingLatency, triggerTimeMs } from '@kubewire/dns-core/internal'
 import { type Cluster, type Resource, watchResource } from '@kubewire/informer'
 import { EndpointSlices, Namespaces, Pods, ServiceImports, Services } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'

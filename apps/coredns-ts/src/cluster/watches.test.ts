@@ -1,6 +1,6 @@
 // Tests the watches that feed the zone index and the other plugins.
 
-import { createZoneIndex } from '@kubewire/dns-core'
+import { createZoneIndex } from '@kubewire/dns-core/internal'
 import { scriptedSource } from '@kubewire/informer/testing'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'

@@ -5,6 +5,9 @@
 
 import { stripTypeScriptTypes } from 'node:module'
 import { resolve } from 'node:path'
+import type { TimerOptions } from 'node:timers'
+import { setTimeout as sleepWithOptions } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { compileFunction, runInNewContext } from 'node:vm'
 import {
   importDefault,
@@ -100,9 +103,16 @@ function createTrackedTimers(): { readonly timers: Timers; close(): void } {
       if (isClosed) clear(timer)
       return timer
     }
+  const startTimeout = withTracking(setTimeout)
+  const sleep = (delayMs?: number, value?: unknown, options?: TimerOptions): Promise<unknown> =>
+    // Only Node's own function knows `signal` and `ref`. Its timer is not tracked.
+    options === undefined
+      ? new Promise((done) => startTimeout(done, delayMs, value))
+      : sleepWithOptions(delayMs, value, options)
   return {
     timers: {
-      setTimeout: withTracking(setTimeout),
+      // Otherwise `promisify(setTimeout)` would pass the delay as the callback.
+      setTimeout: Object.assign(startTimeout, { [promisify.custom]: sleep }),
       setInterval: withTracking(setInterval),
       clearTimeout: clear,
       clearInterval: clear,

@@ -57,6 +57,23 @@ it.each([
   expect(vi.getTimerCount()).toBe(0)
 })
 
+it.each(['mjs', 'mts'])('resolves promisify(setTimeout) in a .%s file, and cancels it at a close', async (suffix) => {
+  const text = `const sleep = process.getBuiltinModule('node:util').promisify(setTimeout)
+    const made = await sleep(1, ${plugin})
+    export default (dns) => (sleep(60_000), made(dns))`
+  vi.useFakeTimers({ shouldAdvanceTime: true })
+  const extension = await load(text, undefined, suffix)
+  expect([extension.plugins.length, vi.getTimerCount()]).toEqual([1, 1])
+  extension.close()
+  expect(vi.getTimerCount()).toBe(0)
+})
+
+it('aborts promisify(setTimeout) with its signal', async () => {
+  const text = `const sleep = process.getBuiltinModule('node:util').promisify(setTimeout)
+    export default await sleep(1, undefined, { signal: AbortSignal.abort() }).catch(() => ${plugin})`
+  expect((await load(text, undefined, 'mts')).plugins).toHaveLength(1)
+})
+
 it('lets a module be garbage-collected after it is closed', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc')

@@ -2,7 +2,8 @@
 
 import type { EndpointReply } from '@kubewire/daemon-kit'
 import type { ScrapeReply } from '@kubewire/daemon-kit/internal'
-import type { DnsServer, ReadyConfig } from '@kubewire/dns-core'
+import type { DnsServer } from '@kubewire/dns-core'
+import type { ReadyConfig } from '@kubewire/dns-core/internal'
 import type { HttpPlugin } from './http-socket-specs.ts'
 
 /** The daemon state that the handlers read. `createFrontend` updates it at startup, on reload and at shutdown. */

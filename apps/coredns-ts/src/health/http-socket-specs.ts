@@ -3,7 +3,8 @@
 // wildcard socket such as `:8080` also serves the specific addresses on its port.
 
 import { lookup } from 'node:dns/promises'
-import type { DnsServer, PrometheusConfig } from '@kubewire/dns-core'
+import type { DnsServer } from '@kubewire/dns-core'
+import type { PrometheusConfig } from '@kubewire/dns-core/internal'
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 
 /** The plugins that serve HTTP. */

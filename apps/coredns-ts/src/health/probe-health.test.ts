@@ -1,4 +1,4 @@
-import { metricDefinitions } from '@kubewire/dns-core'
+import { metricDefinitions } from '@kubewire/dns-core/internal'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createMetricStore } from '../metrics/metric-store.ts'
 import { startHealthProbe } from './probe-health.ts'

@@ -8,16 +8,8 @@
 // - `countFinished`, if it ran through the plugin chain. This looks up its group.
 // - `countInGroup`, if it got a pre-encoded response (the cached bytes of an earlier reply), which knows its group.
 
-import {
-  type HotArrival,
-  type HotGroup,
-  monitoredTypes,
-  type Query,
-  rcodeName,
-  type ServerFacts,
-  type Transport,
-  typeName,
-} from '@kubewire/dns-core'
+import type { Query, ServerFacts, Transport } from '@kubewire/dns-core'
+import { type HotArrival, type HotGroup, monitoredTypes, rcodeName, typeName } from '@kubewire/dns-core/internal'
 import { addObservation, type MetricStore, type TimeSeries } from './metric-store.ts'
 
 /** A query that went through the plugin chain, and its result. */

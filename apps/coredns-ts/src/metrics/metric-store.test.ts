@@ -1,4 +1,4 @@
-import { metricDefinitions } from '@kubewire/dns-core'
+import { metricDefinitions } from '@kubewire/dns-core/internal'
 import { describe, expect, it } from 'vitest'
 import { createMetricStore } from './metric-store.ts'
 

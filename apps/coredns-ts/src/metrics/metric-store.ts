@@ -9,7 +9,8 @@ import {
   printMetricHeader,
   printSeriesLines,
 } from '@kubewire/daemon-kit/internal'
-import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
+import type { MetricsPort } from '@kubewire/dns-core'
+import type { MetricDefinition } from '@kubewire/dns-core/internal'
 
 /**
  * One time series. For a histogram, `bucketCounts` has the non-cumulative count of each bucket, and `value` is the sum

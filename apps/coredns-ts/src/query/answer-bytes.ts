@@ -3,19 +3,15 @@
 // replies.
 
 import { performance } from 'node:perf_hooks'
+import { type Answer, type Listener, type Query, type Reply, rcode } from '@kubewire/dns-core'
 import {
-  type Answer,
   type Arrival,
   borrowEncodedReply,
   decodeQuery,
   type ErrorBoundary,
   emptyReply,
   type HotAnswers,
-  type Listener,
-  type Query,
-  type Reply,
-  rcode,
-} from '@kubewire/dns-core'
+} from '@kubewire/dns-core/internal'
 import type { RequestCounter } from '../metrics/count-requests.ts'
 import type { InFlightQueries } from './in-flight.ts'
 

@@ -3,7 +3,8 @@
 // plugins. It is still counted in the metrics.
 
 import { performance } from 'node:perf_hooks'
-import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
+import type { PeerAddress } from '@kubewire/dns-core'
+import { type Arrival, decodeQuery } from '@kubewire/dns-core/internal'
 import type { QueryTransport } from '../metrics/count-requests.ts'
 import type { QueryHandler } from './answer-bytes.ts'
 

@@ -1,6 +1,6 @@
 // Tests what the daemon provides to plugins: memory limits, logging and the loop probe.
 
-import { pluginRegistry } from '@kubewire/dns-core'
+import { pluginRegistry } from '@kubewire/dns-core/internal'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createDaemonLog } from '../process/daemon-log.ts'
 import { workerMemoryLimitBytes } from '../process/process-memory.ts'

@@ -3,8 +3,9 @@
 
 import { existsSync } from 'node:fs'
 import { isIP } from 'node:net'
-import type { DnsServer, TlsConfig } from '@kubewire/dns-core'
+import type { DnsServer } from '@kubewire/dns-core'
 import type { ServerPlan } from '@kubewire/dns-core/corefile'
+import type { TlsConfig } from '@kubewire/dns-core/internal'
 import { interfaceAddresses } from '../sockets/machine-addresses.ts'
 
 /**

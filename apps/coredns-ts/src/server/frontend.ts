@@ -1,7 +1,7 @@
 // Owns the DNS and HTTP listening sockets of the process, and tracks which loaded configuration (`CorefileInstance`) is
 // served on them.
 
-import type { HealthConfig } from '@kubewire/dns-core'
+import type { HealthConfig } from '@kubewire/dns-core/internal'
 import type { HttpState } from '../health/http-routes.ts'
 import { createHttpServers } from '../health/http-servers.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'

@@ -2,8 +2,9 @@
 // running plugins. `serve` starts one at startup. A reload starts a second one alongside it, and closes the old one
 // once the new one is serving.
 
-import { createDnsServer, type DnsServer, type ForwardConfig, forwardHosts, type Upstream } from '@kubewire/dns-core'
+import { createDnsServer, type DnsServer, type Upstream } from '@kubewire/dns-core'
 import { printCorefileProblem, type ServerPlan } from '@kubewire/dns-core/corefile'
+import { type ForwardConfig, forwardHosts } from '@kubewire/dns-core/internal'
 import { connectPlugins } from '../cluster/connect-plugins.ts'
 import type { ClusterLease } from '../cluster/shared-clusters.ts'
 import type { CorefileText } from '../config/corefile-files.ts'

@@ -4,7 +4,8 @@
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { ClientBudget } from '@kubewire/daemon-kit/internal'
-import type { ErrorBoundary, HttpsConfig, Listener, MemoryLimits, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
+import type { Listener } from '@kubewire/dns-core'
+import type { ErrorBoundary, HttpsConfig, MemoryLimits, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core/internal'
 import type { RequestCounter } from '../metrics/count-requests.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
 import type { QueryHandler } from '../query/answer-bytes.ts'

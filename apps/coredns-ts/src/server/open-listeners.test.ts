@@ -11,16 +11,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect as connectTls } from 'node:tls'
 import { createHttpBudget } from '@kubewire/daemon-kit/internal'
-import {
-  createDnsServer,
-  createErrorBoundary,
-  divideMemory,
-  encodeQuery,
-  metricDefinitions,
-  plainPorts,
-  queryOf,
-  rrType,
-} from '@kubewire/dns-core'
+import { createDnsServer, plainPorts, queryOf, rrType } from '@kubewire/dns-core'
+import { createErrorBoundary, divideMemory, encodeQuery, metricDefinitions } from '@kubewire/dns-core/internal'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { planCorefile } from '../config/plan-corefile.ts'
 import { createRequestCounter } from '../metrics/count-requests.ts'

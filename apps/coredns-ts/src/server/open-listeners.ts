@@ -7,7 +7,8 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { type DnsServer, HotAnswers } from '@kubewire/dns-core'
+import type { DnsServer } from '@kubewire/dns-core'
+import { HotAnswers } from '@kubewire/dns-core/internal'
 import { buildListenEndpoints, endpointKey, type ListenEndpoint, type OpenEndpoint } from '../query/endpoint.ts'
 import type { StreamListenerOptions } from '../streams/listen-tcp.ts'
 import { listenUdp } from '../udp/listen-udp.ts'

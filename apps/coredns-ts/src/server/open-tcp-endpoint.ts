@@ -1,9 +1,10 @@
 // Opens the listening TCP socket of an endpoint (an address and port) for open-listeners.ts. A wildcard endpoint can
 // serve several listeners, which are groups of server blocks with the same scheme, port and `bind` addresses.
 
+import { normalizeAddress } from '@kubewire/dns-core/internal'
 import type { ListenEndpoint, ListenerHandler, OpenEndpoint } from '../query/endpoint.ts'
 import type { StreamSocket } from '../sockets/stream-socket.ts'
-import { listenBounded, normalizeAddress } from '../streams/listen-bounded.ts'
+import { listenBounded } from '../streams/listen-bounded.ts'
 import { type ListenerServices, listenerNameOf } from './listener-handler.ts'
 
 /** Opens the TCP socket of an endpoint, and passes each connection to the listener for its local address. */

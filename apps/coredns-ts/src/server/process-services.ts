@@ -9,7 +9,7 @@ import {
   createHttpBudget,
   type TrackApiServerContact,
 } from '@kubewire/daemon-kit/internal'
-import { createErrorBoundary, divideMemory, type ErrorBoundary, metricDefinitions } from '@kubewire/dns-core'
+import { createErrorBoundary, divideMemory, type ErrorBoundary, metricDefinitions } from '@kubewire/dns-core/internal'
 import { connectToApiServer } from '../cluster/connect-access.ts'
 import { createClusterLeaser } from '../cluster/shared-clusters.ts'
 import { watchCluster } from '../cluster/watch-cluster.ts'

@@ -2,7 +2,8 @@
 // The server waits like this before it serves a Corefile, at startup and on each reload.
 
 import type { Log } from '@kubewire/daemon-kit'
-import { type DnsServer, isKubernetes } from '@kubewire/dns-core'
+import type { DnsServer } from '@kubewire/dns-core'
+import { isKubernetes } from '@kubewire/dns-core/internal'
 import { monotonicMs } from '../process/clock.ts'
 
 /** How long to wait for plugins other than `kubernetes`. It is the default of that plugin's `startup_timeout`. */

@@ -3,7 +3,7 @@
 // such as a port in use or a hostname that does not resolve.
 
 import type { Log } from '@kubewire/daemon-kit'
-import type { ReloadConfig } from '@kubewire/dns-core'
+import type { ReloadConfig } from '@kubewire/dns-core/internal'
 import { type CorefileText, readCorefile } from '../config/corefile-files.ts'
 import { type LoadedExtension, readExtensionHash } from '../config/extension-file.ts'
 import { hashPlans, planCorefile } from '../config/plan-corefile.ts'

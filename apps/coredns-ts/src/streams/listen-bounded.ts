@@ -5,6 +5,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
+import { normalizeAddress } from '@kubewire/dns-core/internal'
 import type { ConnectionLimits } from '../query/endpoint.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
 import { type ListenTcp, listenBacklog, type StreamListener, type StreamSocket } from '../sockets/stream-socket.ts'
@@ -110,13 +111,6 @@ export async function listenBounded(
       for (const socket of connections()) socket.destroy()
     },
   }
-}
-
-/** Removes the `%scope` suffix, and converts an IPv4-mapped IPv6 address to IPv4. */
-export function normalizeAddress(address: string): string {
-  if (!address.includes(':')) return address
-  const scope = address.indexOf('%')
-  return (scope < 0 ? address : address.slice(0, scope)).replace(/^::ffff:(?=[0-9.]+$)/, '')
 }
 
 function listenWithNode(createNetServer: typeof createServer): ListenTcp {

@@ -12,10 +12,9 @@ import {
   type HttpExchange,
   limitHttpServer,
 } from '@kubewire/daemon-kit/internal'
-import { decodeMessage } from '@kubewire/dns-core'
+import { decodeMessage, normalizeAddress } from '@kubewire/dns-core/internal'
 import { answerThroughPlugins } from '../query/answer-bytes.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
-import { normalizeAddress } from './listen-bounded.ts'
 import type { StreamListenerOptions } from './listen-tcp.ts'
 import { maxAgeSeconds } from './max-age.ts'
 import { enableTlsKeyLog, satisfiesClientAuth, serverTlsOptions } from './server-tls.ts'

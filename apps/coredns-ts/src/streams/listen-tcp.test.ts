@@ -1,7 +1,8 @@
 // Tests the limits of one connection, using a fake socket and fake timers.
 
 import { EventEmitter } from 'node:events'
-import { ByteBudget, emptyReply, encodeQuery, pluginKit, queryOf, rcode, rrType } from '@kubewire/dns-core'
+import { ByteBudget, pluginKit, queryOf, rcode, rrType } from '@kubewire/dns-core'
+import { emptyReply, encodeQuery } from '@kubewire/dns-core/internal'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { InFlightQueries } from '../query/in-flight.ts'
 import { createTcpAcceptor } from './listen-tcp.ts'

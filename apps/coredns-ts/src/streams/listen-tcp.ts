@@ -5,12 +5,13 @@
 // none, it runs through the plugin chain, which calls `sendMessage` and `done` on the connection.
 
 import { createServer as createTlsServer } from 'node:tls'
-import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
+import type { ByteBudget, PeerAddress } from '@kubewire/dns-core'
+import type { Arrival, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core/internal'
+import { normalizeAddress } from '@kubewire/dns-core/internal'
 import { type QueryTransport, queryTransportOf } from '../metrics/count-requests.ts'
 import { answerThroughPlugins, type QueryHandler, type ReplyTarget } from '../query/answer-bytes.ts'
 import { answerPreEncoded, logPreEncoded } from '../query/answer-pre-encoded.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
-import { normalizeAddress } from './listen-bounded.ts'
 import { enableTlsKeyLog, satisfiesClientAuth, serverTlsOptions } from './server-tls.ts'
 
 /**

@@ -1,7 +1,8 @@
 // Computes how long an HTTP cache may keep a DNS-over-HTTPS response, for listen-https.ts (RFC 8484 §5.1; CoreDNS
 // plugin/pkg/dnsutil/ttl.go).
 
-import { decodeMessage, rcode } from '@kubewire/dns-core'
+import { rcode } from '@kubewire/dns-core'
+import { decodeMessage } from '@kubewire/dns-core/internal'
 
 const fallbackSeconds = 5
 

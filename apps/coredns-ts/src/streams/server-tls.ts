@@ -4,7 +4,7 @@
 import type { EventEmitter } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { createSecureContext, type TLSSocket, type TlsOptions } from 'node:tls'
-import type { TlsConfig } from '@kubewire/dns-core'
+import type { TlsConfig } from '@kubewire/dns-core/internal'
 import { explainSmallKey } from '@kubewire/informer/internal'
 
 /** Reads the certificate files and returns the options for a TLS server. Throws if a file cannot be read. */

@@ -1,7 +1,8 @@
 // Answers the datagrams of one UDP socket that listen-udp.ts has opened. A wildcard socket can serve server blocks with
 // different `bind` addresses, so the address that a query was sent to selects its handler.
 
-import type { Arrival } from '@kubewire/dns-core'
+import type { Arrival } from '@kubewire/dns-core/internal'
+import { normalizeAddress } from '@kubewire/dns-core/internal'
 import { queryTransportOf } from '../metrics/count-requests.ts'
 import { answerThroughPlugins } from '../query/answer-bytes.ts'
 import { answerPreEncoded, logPreEncoded } from '../query/answer-pre-encoded.ts'
@@ -28,13 +29,16 @@ export function createDatagramReceiver(
     const { address, handlersByAddress } = currentEndpoint()
     if (handlersByAddress.size === 1) return address
     const local = addresses.localAddress()
-    return [...handlersByAddress.keys()].find((bindAddress) => withoutScope(bindAddress) === withoutScope(local)) ?? ''
+    return (
+      [...handlersByAddress.keys()].find((bindAddress) => normalizeAddress(bindAddress) === normalizeAddress(local)) ??
+      ''
+    )
   }
   const arrivalOf = (addresses: DatagramAddresses, bindAddress: string): Arrival => {
     const { address, port } = addresses.client()
     // COMPAT: over UDP, plugins see the listening address as the server's address, even if that is the wildcard.
     const local = { address: bindAddress === '' ? wildcardSeenByPlugins : bindAddress, port: currentEndpoint().port }
-    return { transport: 'udp', client: { address: withoutScope(address), port }, local }
+    return { transport: 'udp', client: { address: normalizeAddress(address), port }, local }
   }
   return {
     // The fast path: writes the cached bytes of an earlier reply to `replyBuffer`, and returns their length, or 0 if it
@@ -69,9 +73,4 @@ export function createDatagramReceiver(
     onError: (cause) =>
       currentEndpoint().handlerAt('').queryHandler.errorBoundary.report(`udp port ${currentEndpoint().port}`, cause),
   }
-}
-
-function withoutScope(address: string): string {
-  const scope = address.indexOf('%')
-  return scope < 0 ? address : address.slice(0, scope)
 }

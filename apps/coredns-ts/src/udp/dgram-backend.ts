@@ -2,7 +2,8 @@
 // available, so `chooseUdpBackend` falls back to it.
 
 import { createSocket } from 'node:dgram'
-import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
+import type { PeerAddress } from '@kubewire/dns-core'
+import type { UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core/internal'
 import { copyOf } from '../sockets/copy-of.ts'
 import { bindDatagramSocket } from './datagram-socket.ts'
 import { reportIcmpErrors } from './report-icmp-errors.ts'

@@ -1,7 +1,8 @@
 // The interface through which the DNS server receives queries and forwards them over UDP. It has two implementations:
 // `dgram` uses Node's sockets, and `batched` calls libc to transfer many datagrams per system call.
 
-import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
+import type { PeerAddress } from '@kubewire/dns-core'
+import type { UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core/internal'
 import type { ReplyTarget } from '../query/answer-bytes.ts'
 import type { ListenTcp } from '../sockets/stream-socket.ts'
 

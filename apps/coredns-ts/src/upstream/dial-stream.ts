@@ -1,7 +1,8 @@
 // Opens TCP and TLS connections to upstream servers, for the connection pools in upstream.ts.
 
 import { connect as connectTcp } from 'node:net'
-import type { ExchangeOptions, Upstream, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
+import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
+import type { UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core/internal'
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /**

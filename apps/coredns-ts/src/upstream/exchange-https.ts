@@ -2,14 +2,8 @@
 // share HTTP/2 connections. If the upstream does not support HTTP/2, they use HTTP/1.1.
 
 import { Agent } from 'node:https'
-import {
-  type ExchangeOptions,
-  type ExchangeResult,
-  encodeQuery,
-  type Query,
-  readResponse,
-  type Upstream,
-} from '@kubewire/dns-core'
+import type { ExchangeOptions, ExchangeResult, Query, Upstream } from '@kubewire/dns-core'
+import { encodeQuery, readResponse } from '@kubewire/dns-core/internal'
 import { buildRequest, requestHttp1, requestHttp2, StaleConnectionError, TimeoutError } from './https-request.ts'
 import { HttpsSessions } from './https-sessions.ts'
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'

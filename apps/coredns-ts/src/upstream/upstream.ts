@@ -2,16 +2,8 @@
 // transport. `startInstance` creates new clients for each loaded configuration.
 
 import { randomInt } from 'node:crypto'
-import {
-  ConnectionPool,
-  type ErrorBoundary,
-  type ExchangeOptions,
-  type ForwardConfig,
-  type MemoryLimits,
-  type MetricsPort,
-  type Ports,
-  type Upstream,
-} from '@kubewire/dns-core'
+import type { ExchangeOptions, MetricsPort, Ports, Upstream } from '@kubewire/dns-core'
+import { ConnectionPool, type ErrorBoundary, type ForwardConfig, type MemoryLimits } from '@kubewire/dns-core/internal'
 import { joinHostPort } from '@kubewire/kube-model'
 import { monotonicMs } from '../process/clock.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'

@@ -8,14 +8,8 @@
 // reading them, and that must not block the others.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
-import {
-  type Cluster,
-  discoverGatewayKinds,
-  type Informer,
-  type InformerEvent,
-  transformed,
-  WatchError,
-} from '@kubewire/informer'
+import { type Cluster, type Informer, type InformerEvent, transformed, WatchError } from '@kubewire/informer'
+import { discoverGatewayKinds } from '@kubewire/informer/internal'
 import { gatewayResource, Namespaces } from '@kubewire/informer/resources'
 import { deepEqual, type KubeObject, keyOf } from '@kubewire/kube-model'
 import {

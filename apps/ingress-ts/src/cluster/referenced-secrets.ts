@@ -8,6 +8,7 @@ import type { Log } from '@kubewire/daemon-kit'
 import type { Cluster, Informer, WatchError } from '@kubewire/informer'
 import { Secrets } from '@kubewire/informer/resources'
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey, type Secret } from '@kubewire/kube-model'
+import { dnsLabelProblem } from '@kubewire/kube-model/internal'
 import { type Observable, Subject } from 'rxjs'
 import { createSecretFetcher, type SecretFetcher } from './fetch-secret.ts'
 import { limitByNamespace } from './limit-parallel.ts'
@@ -190,8 +191,8 @@ class SecretReader {
 
   #mayRead(name: string, namespace: string): boolean {
     const isWatched = this.#options.namespace === undefined || namespace === this.#options.namespace
-    // No Secret or namespace has a longer name, or one such as `..`, for which `resourcePath` throws.
-    return isWatched && [namespace, name].every((part) => part.length <= 253 && /^\w/.test(part))
+    // No Secret has an invalid namespace, a longer name, or one such as `..`. The API client throws for some of these.
+    return isWatched && dnsLabelProblem(namespace) === undefined && name.length <= 253 && /^\w/.test(name)
   }
 
   /** Switches between one watch per Secret and the metadata watch of all Secrets. */

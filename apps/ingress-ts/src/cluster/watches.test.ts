@@ -1,6 +1,6 @@
 // Tests the informers and the Secret cache with fake timers, including under RBAC roles that forbid some requests.
 
-import { errorOfStatus } from '@kubewire/informer'
+import { errorOfStatus } from '@kubewire/informer/internal'
 import { scriptedSource } from '@kubewire/informer/testing'
 import { endpointSlice, httpRoute, ingress } from '@kubewire/kube-model/testing'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -100,6 +100,7 @@ describe('the Secret cache', () => {
   it.each([
     ['..', 'shop'],
     ['tls', '..'],
+    ['tls', 'Shop_1'],
   ])('treats the Secret %j in the namespace %j as missing, without a request', async (name, namespace) => {
     const { secrets } = await start({ metadata: 403 })
     expect([secrets.collection.get(name, namespace), await secrets.waitForNewSecrets()]).toEqual([undefined, false])

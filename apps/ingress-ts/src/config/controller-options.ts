@@ -9,18 +9,17 @@ import { join } from 'node:path'
 import type { StreamingMetrics } from '@kubewire/daemon-kit/internal'
 import { addressesWithCarrier, readTextOrEmpty } from '@kubewire/daemon-kit/internal'
 import { parseIp } from '@kubewire/kube-model'
+import { type ConfigPaths, type ControllerOptions, createKeyMatcher } from '@kubewire/nginx-gen'
 import {
-  type ConfigPaths,
-  type ControllerOptions,
-  createKeyMatcher,
   defaultConfigPaths,
   defaultControllerOptions,
+  defaultSecurityLevel,
   type IngressFlags,
   ingressFlags,
   maxmindEditions,
+  securityLevelIn,
   toControllerOptions,
-} from '@kubewire/nginx-gen'
-import { defaultSecurityLevel, securityLevelIn } from '@kubewire/nginx-gen/internal'
+} from '@kubewire/nginx-gen/internal'
 import { parseNameservers } from '../cluster/resolvers.ts'
 import type { ControllerLabels } from '../metrics/metrics.ts'
 import { createRequestMetrics, type RequestMetrics } from '../metrics/request-metrics.ts'

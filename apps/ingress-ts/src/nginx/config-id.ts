@@ -8,8 +8,8 @@ import { get } from 'node:http'
 import { join } from 'node:path'
 import { text as readBody } from 'node:stream/consumers'
 import { systemClock } from '@kubewire/daemon-kit'
-import { block, directive, list, literal, printConfig } from '@kubewire/nginx-gen'
-import { lua } from '@kubewire/nginx-gen/internal'
+import { printConfig } from '@kubewire/nginx-gen'
+import { block, directive, list, literal, lua } from '@kubewire/nginx-gen/internal'
 
 const idSocketPath = (runDir: string): string => join(runDir, 'control/id.sock')
 /**

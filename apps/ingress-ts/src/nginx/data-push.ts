@@ -7,7 +7,8 @@
 
 import { existsSync } from 'node:fs'
 import { request } from 'node:http'
-import type { DataChange, DynamicData } from '@kubewire/nginx-gen'
+import type { DynamicData } from '@kubewire/nginx-gen'
+import type { DataChange } from '@kubewire/nginx-gen/internal'
 
 /** A request to the control socket failed. `status` is the HTTP status, or `undefined` if nginx did not respond. */
 export class PushError extends Error {

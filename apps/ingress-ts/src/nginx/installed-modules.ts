@@ -3,7 +3,8 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { type InstalledModules, imageModsecurity } from '@kubewire/nginx-gen'
+import type { InstalledModules } from '@kubewire/nginx-gen'
+import { imageModsecurity } from '@kubewire/nginx-gen/internal'
 
 // The candidates for ModSecurity's base configuration, and for the file that loads the OWASP Core Rule Set. The first
 // existing path is used. `imageModsecurity` has the paths of the ingress-nginx image.

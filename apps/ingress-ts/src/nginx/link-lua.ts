@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { luaFiles } from '@kubewire/nginx-gen'
+import { luaFiles } from '@kubewire/nginx-gen/internal'
 
 const luaLinkPattern = /^lua-[0-9a-f]{12}$/
 

@@ -1,6 +1,6 @@
 // Tests the writes of Gateway API statuses, Services and EndpointSlices, with fake timers.
 
-import { errorOfStatus } from '@kubewire/informer'
+import { errorOfStatus } from '@kubewire/informer/internal'
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, gateway, gatewayObject, httpRoute, ruleTo } from '@kubewire/kube-model/testing'
 import { translateIngresses } from '@kubewire/nginx-gen'

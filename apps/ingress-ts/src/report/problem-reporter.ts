@@ -3,7 +3,7 @@
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type Problem, printProblem, printRef } from '@kubewire/kube-model'
-import type { IngressFlags } from '@kubewire/nginx-gen'
+import type { IngressFlags } from '@kubewire/nginx-gen/internal'
 import { addedEntries, isFinishedChallenge, type Pipeline } from '@kubewire/nginx-gen/internal'
 import { findInvolvedObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'

@@ -4,8 +4,7 @@
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { Nodes, Pods, Services } from '@kubewire/informer/resources'
 import type { LoadBalancerIngress, Node, Pod, Service } from '@kubewire/kube-model'
-import { statusAddresses } from '@kubewire/nginx-gen'
-import { replicaSelector } from '@kubewire/nginx-gen/internal'
+import { replicaSelector, statusAddresses } from '@kubewire/nginx-gen/internal'
 
 export interface StatusAddressParts {
   readonly cluster: Cluster

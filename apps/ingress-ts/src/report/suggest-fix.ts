@@ -1,7 +1,7 @@
 // Suggests the usual fix for a problem in a cluster object. problem-reporter.ts adds it to the log line and the Event.
 
 import { type Problem, printRef } from '@kubewire/kube-model'
-import type { IngressFlags } from '@kubewire/nginx-gen'
+import type { IngressFlags } from '@kubewire/nginx-gen/internal'
 
 /**
  * Returns the suggestion, or `undefined` if there is none. The first of these fields of the problem that yields one is

@@ -1,6 +1,6 @@
 // Tests the writers to the API server with fake timers: which replica writes, how often, and how errors are retried.
 
-import { errorOfStatus } from '@kubewire/informer'
+import { errorOfStatus } from '@kubewire/informer/internal'
 import { gateway, gatewayObject, ingress, pod } from '@kubewire/kube-model/testing'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createEventWriter } from './events.ts'

@@ -1,8 +1,9 @@
 import type { Log } from '@kubewire/daemon-kit'
 import { createLog, parseFlags } from '@kubewire/daemon-kit'
-import { type Cluster, type ClusterRequest, errorOfStatus } from '@kubewire/informer'
-import type { IngressFlags } from '@kubewire/nginx-gen'
-import { ingressFlags } from '@kubewire/nginx-gen'
+import type { Cluster, ClusterRequest } from '@kubewire/informer'
+import { errorOfStatus } from '@kubewire/informer/internal'
+import type { IngressFlags } from '@kubewire/nginx-gen/internal'
+import { ingressFlags } from '@kubewire/nginx-gen/internal'
 import { describe, expect, it } from 'vitest'
 import { checkCluster, checkPorts, ownPod } from './start-checks.ts'
 

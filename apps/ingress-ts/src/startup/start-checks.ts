@@ -7,7 +7,7 @@ import { type Clock, type Log, systemClock, systemRandom } from '@kubewire/daemo
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { Namespaces, Services } from '@kubewire/informer/resources'
 import { messageOf } from '@kubewire/kube-model/internal'
-import type { IngressFlags } from '@kubewire/nginx-gen'
+import type { IngressFlags } from '@kubewire/nginx-gen/internal'
 import { StartError } from '../start-error.ts'
 
 /** Tries to listen on a TCP port on all addresses. Returns the error code, or `undefined` on success. */

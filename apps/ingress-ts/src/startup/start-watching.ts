@@ -42,7 +42,7 @@ export async function startWatching(
     mainConfigMap: flags.configmap,
     onMainConfigMapDeleted: (configMap) => {
       const message =
-        'the ConfigMap was deleted; this Pod keeps its last settings, but a new Pod would start with the defaults'
+        'the ConfigMap was deleted; this Pod keeps its last settings, but a new Pod would start with the defaults, or wait if it mounts the ConfigMap'
       log.warn(message, { object: `ConfigMap ${keyOf(configMap)}` })
       const object = { ...configMap, apiVersion: 'v1', kind: 'ConfigMap' }
       events.record({ object, type: 'Warning', reason: 'ConfigMapDeleted', message })

@@ -15,8 +15,7 @@
 
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
-import type { DataChange, IngressFlags } from '@kubewire/nginx-gen'
-import type { ReloadRequest, SyncEffects } from '@kubewire/nginx-gen/internal'
+import type { DataChange, IngressFlags, ReloadRequest, SyncEffects } from '@kubewire/nginx-gen/internal'
 import { type HandoverStep, planHandoverSteps } from '@kubewire/nginx-gen/internal'
 import { waitForConfig, withConfigId } from '../nginx/config-id.ts'
 import { type NginxControlClient, PushError, takenOverStatus } from '../nginx/data-push.ts'

@@ -2,7 +2,8 @@
 // per Service and node address. The servers are updated after every successful sync of the proxy rules.
 
 import { type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
-import { type HealthCheck, healthCheckAnswer } from '@kubewire/iptables-gen'
+import type { HealthCheck } from '@kubewire/iptables-gen'
+import { healthCheckAnswer } from '@kubewire/iptables-gen/internal'
 
 export interface HealthPortsOptions {
   /**

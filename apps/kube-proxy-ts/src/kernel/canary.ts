@@ -7,7 +7,7 @@
 // `hasChain` throws, and the chain is not considered gone, as kube-proxy intends.
 
 import type { Clock } from '@kubewire/daemon-kit'
-import { chainNames } from '@kubewire/iptables-gen'
+import { chainNames } from '@kubewire/iptables-gen/internal'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { Iptables } from './iptables.ts'
 

@@ -2,7 +2,7 @@
 // transaction again after any other commit, so a single large one would never end while syncs run. The chains must not
 // stay either: nft reads them all before it deletes anything, which would stall the syncs of nftables mode.
 
-import { chainNames, isHashedChain } from '@kubewire/iptables-gen'
+import { chainNames, isHashedChain } from '@kubewire/iptables-gen/internal'
 import type { RuleListingListener } from './cleanup-table.ts'
 import { keepIfAbandoned } from './commit-monitor.ts'
 import type { Iptables } from './iptables.ts'

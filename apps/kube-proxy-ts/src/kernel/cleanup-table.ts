@@ -1,8 +1,7 @@
 // Removes kube-proxy's chains, and the jumps to them, from one iptables table. If iptables-save cannot list the table,
 // such as when it contains native nft rules, the chains and jumps that have fixed names are removed by name.
 
-import { planCleanup } from '@kubewire/iptables-gen'
-import { type CleanupScope, listCleanupChains, listCleanupJumps } from '@kubewire/iptables-gen/internal'
+import { type CleanupScope, listCleanupChains, listCleanupJumps, planCleanup } from '@kubewire/iptables-gen/internal'
 import { keepIfAbandoned } from './commit-monitor.ts'
 import type { Iptables, IptablesVariant } from './iptables.ts'
 import { IptablesError } from './iptables-errors.ts'

@@ -13,8 +13,8 @@
 // `toCleanupFailures` converts an error to such a result.
 // Source: kube-proxy 1.36 pkg/proxy/iptables/proxier.go, CleanupLeftovers.
 
-import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
 import type { CleanupScope } from '@kubewire/iptables-gen/internal'
+import { obsoleteModeMarkers } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { removeManyServiceChains } from './cleanup-service-chains.ts'
 import { type CleanupFailure, cleanUpTable, type RuleListingListener, toCleanupFailures } from './cleanup-table.ts'

@@ -3,7 +3,7 @@
 // Source: Linux include/uapi/linux/netlink.h and netfilter/nfnetlink_conntrack.h.
 
 import { getSystemErrorName } from 'node:util'
-import type { TrackedFlow } from '@kubewire/iptables-gen'
+import type { TrackedFlow } from '@kubewire/iptables-gen/internal'
 import { type IpFamily, parseIp } from '@kubewire/kube-model'
 import { ConntrackError } from './conntrack.ts'
 import {

@@ -6,7 +6,7 @@
 // and port) and one endpoint (which conntrack shows as the source of the replies).
 
 import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
-import type { TrackedFlow } from '@kubewire/iptables-gen'
+import type { TrackedFlow } from '@kubewire/iptables-gen/internal'
 import { type IpFamily, parseIp } from '@kubewire/kube-model'
 import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
 

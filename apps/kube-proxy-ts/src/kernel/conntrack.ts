@@ -2,7 +2,7 @@
 // Service rules: for example, it keeps sending a client's packets to an endpoint that was removed. The caller decides
 // which flows are stale. conntrack-netlink.ts and conntrack-program.ts implement the interface.
 
-import type { TrackedFlow } from '@kubewire/iptables-gen'
+import type { TrackedFlow } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 
 /** Thrown when conntrack entries cannot be listed or deleted. */

@@ -6,15 +6,8 @@
 // cannot delete stale ones.
 
 import type { Clock, Log } from '@kubewire/daemon-kit'
-import {
-  type Chain,
-  chainNames,
-  jumpHooks,
-  parseSave,
-  printRestoreRule,
-  type Ruleset,
-  splitWords,
-} from '@kubewire/iptables-gen'
+import { type Chain, parseSave, type Ruleset } from '@kubewire/iptables-gen'
+import { chainNames, jumpHooks, printRestoreRule, splitWords } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type CommitMonitor, noCommitMonitor } from './commit-monitor.ts'
 import { type Iptables, unprintableChain } from './iptables.ts'

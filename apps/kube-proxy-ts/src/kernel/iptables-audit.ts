@@ -2,8 +2,14 @@
 // and the chains of the next few Services. It consists of several reads, and syncs may run between them.
 
 import type { Clock } from '@kubewire/daemon-kit'
-import { type AuditedChain, auditChain, printRestoreRule, type Ruleset, splitWords } from '@kubewire/iptables-gen'
-import { allowsForeignRules, extractChainListings, planAuditTurn } from '@kubewire/iptables-gen/internal'
+import { type AuditedChain, auditChain, type Ruleset } from '@kubewire/iptables-gen'
+import {
+  allowsForeignRules,
+  extractChainListings,
+  planAuditTurn,
+  printRestoreRule,
+  splitWords,
+} from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createAuditBudget } from './audit-budget.ts'
 import { AbandonedReadError, type CommitMonitor, keepIfAbandoned } from './commit-monitor.ts'

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { buildRuleset, emptyRuleset, planRestore, printSaveRule, proxyOptions } from '@kubewire/iptables-gen'
+import { buildRuleset, emptyRuleset, planRestore, proxyOptions } from '@kubewire/iptables-gen'
+import { printSaveRule } from '@kubewire/iptables-gen/internal'
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it, vi } from 'vitest'

@@ -5,8 +5,8 @@
 // `apply`. Between syncs, `audit` checks whether another program has changed the rules, and describes the first
 // difference it finds.
 
-import { type BuiltRuleset, planRestore, printStepParts, type RestoreStep, type Ruleset } from '@kubewire/iptables-gen'
-import { separateChainDeletion } from '@kubewire/iptables-gen/internal'
+import { type BuiltRuleset, planRestore, type RestoreStep, type Ruleset } from '@kubewire/iptables-gen'
+import { printStepParts, separateChainDeletion } from '@kubewire/iptables-gen/internal'
 import { messageOf } from '@kubewire/kube-model/internal'
 import { createCommandQueue } from './command-queue.ts'
 import { noCommitMonitor } from './commit-monitor.ts'

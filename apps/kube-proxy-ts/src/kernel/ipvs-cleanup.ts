@@ -4,8 +4,8 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { CommandError, runCommand } from '@kubewire/daemon-kit'
-import { planIpSetCleanup, planIpvsCleanup } from '@kubewire/iptables-gen'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
+import { planIpSetCleanup, planIpvsCleanup } from '@kubewire/iptables-gen/internal'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { CleanupFailure } from './cleanup-table.ts'
 

@@ -3,7 +3,7 @@
 // program or the kernel support is missing, the rules are generated without counters.
 
 import { runCommand } from '@kubewire/daemon-kit'
-import { chainNames, invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
+import { chainNames, invalidCounter, localhostCounter } from '@kubewire/iptables-gen/internal'
 import type { Iptables } from './iptables.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 

@@ -1,5 +1,6 @@
 import { fakeClock } from '@kubewire/daemon-kit'
-import { buildNftTable, createRulesetBuilder, listNftTable, proxyOptions } from '@kubewire/iptables-gen'
+import { buildNftTable, createRulesetBuilder, proxyOptions } from '@kubewire/iptables-gen'
+import { listNftTable } from '@kubewire/iptables-gen/internal'
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { beforeEach, describe, expect, it, vi } from 'vitest'

@@ -10,8 +10,6 @@
 import {
   type BuiltNftTable,
   createNftTableBuilder,
-  diffFromNothing,
-  diffNftListing,
   diffNftTables,
   type NftChanges,
   type NftLayout,
@@ -21,6 +19,8 @@ import {
   planNft,
 } from '@kubewire/iptables-gen'
 import {
+  diffFromNothing,
+  diffNftListing,
   findIncompatibleObjects,
   findUnwantedObjects,
   type NftObjectName,

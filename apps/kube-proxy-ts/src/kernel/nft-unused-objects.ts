@@ -4,8 +4,14 @@
 // - Whatever a refill has left behind. Only a listing shows their names.
 
 import type { Clock } from '@kubewire/daemon-kit'
-import { type ListedTable, type NftTable, nftTableName, parseNftListing, printNftRemoval } from '@kubewire/iptables-gen'
-import { findUnwantedObjects, type NftObjectName, printNftObjectRemoval } from '@kubewire/iptables-gen/internal'
+import { type ListedTable, type NftTable, parseNftListing } from '@kubewire/iptables-gen'
+import {
+  findUnwantedObjects,
+  type NftObjectName,
+  nftTableName,
+  printNftObjectRemoval,
+  printNftRemoval,
+} from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Nft } from './nft.ts'
 

@@ -5,8 +5,7 @@
 // any commit. So the table itself is found, created and deleted through netlink where that is available.
 
 import type { CommandResult, Log } from '@kubewire/daemon-kit'
-import { nftTableName } from '@kubewire/iptables-gen'
-import { nftTableComment } from '@kubewire/iptables-gen/internal'
+import { nftTableComment, nftTableName } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type CommitMonitor, noCommitMonitor } from './commit-monitor.ts'
 import type { NftNetlink } from './nft-netlink.ts'

@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { isResourceExhaustion } from '@kubewire/daemon-kit/internal'
-import { unprintedTables } from '@kubewire/iptables-gen'
+import { unprintedTables } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { AbandonedReadError } from './commit-monitor.ts'
 import type { Iptables, IptablesVariant } from './iptables.ts'

@@ -2,7 +2,7 @@
 // file selects those of the proxy mode, sets their initial values, and connects the packet counters to the kernel.
 
 import { createMetrics, type Metrics } from '@kubewire/daemon-kit'
-import { invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
+import { invalidCounter, localhostCounter } from '@kubewire/iptables-gen/internal'
 import type { Nfacct } from '../kernel/nfacct.ts'
 import { type Counter, type DefinedMetrics, defineMetrics } from './metric-definitions.ts'
 

@@ -1,7 +1,7 @@
 // Polls the kernel for changes that require a resync: flushed iptables tables, rules modified by another process, and
 // changed NodePort addresses. `startProxying` starts it after the first sync attempt.
 
-import { chainNames } from '@kubewire/iptables-gen'
+import { chainNames } from '@kubewire/iptables-gen/internal'
 import { watchCanary } from '../kernel/canary.ts'
 import { watchForeignChanges } from '../kernel/foreign-changes.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'

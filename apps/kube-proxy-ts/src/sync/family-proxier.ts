@@ -8,15 +8,10 @@
 
 import type { Clock, Log, SyncLoop } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
+import { type BuiltRuleset, createRulesetBuilder, type ProxyOptions, type ProxySnapshot } from '@kubewire/iptables-gen'
 import {
-  type BuiltRuleset,
-  createRulesetBuilder,
   createServiceChanges,
   createSliceChanges,
-  type ProxyOptions,
-  type ProxySnapshot,
-} from '@kubewire/iptables-gen'
-import {
   createUdpFlowTracker,
   findNewProblems,
   nodePortAddressPredicate,

@@ -2,8 +2,7 @@
 // proxier triggers it after a sync. It runs in a separate loop, so that a large conntrack table never delays a sync.
 
 import { type Clock, createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
-import type { TrackedFlow } from '@kubewire/iptables-gen'
-import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
+import type { TrackedFlow, UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Conntrack } from '../kernel/conntrack.ts'
 import type { ProxyMetrics } from '../metrics/metrics.ts'

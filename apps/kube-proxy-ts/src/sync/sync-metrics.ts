@@ -3,7 +3,8 @@
 
 import type { Clock, Log } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
-import { type BuiltRuleset, countRules } from '@kubewire/iptables-gen'
+import type { BuiltRuleset } from '@kubewire/iptables-gen'
+import { countRules } from '@kubewire/iptables-gen/internal'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { WrittenRuleCounts } from '../kernel/rule-backend.ts'
 import type { ProxyMetrics } from '../metrics/metrics.ts'

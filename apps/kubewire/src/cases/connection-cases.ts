@@ -12,9 +12,11 @@ import {
   checkIsolation,
   checkLogin,
   optionsOfScenarioFlags,
+  printUnknownName,
   resolveConnectionScenario,
   type ScenarioCluster,
   toInput,
+  UnknownNameError,
 } from '@kubewire/analysis/internal'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
@@ -25,7 +27,7 @@ import type { ConnectionsCase } from './schemas/connections.ts'
  * Returns one result per assertion. `manifests` already includes the objects under the file's `cluster` key.
  *
  * @param environment - the scenario's entry in kubewire.yaml, which supplies the ingress controller's options
- * @throws ArgumentError when a connection is malformed, or its client is not among the objects
+ * @throws ArgumentError when a connection is malformed
  */
 export async function runConnections(
   scenario: ConnectionsCase,
@@ -39,18 +41,30 @@ export async function runConnections(
     configMap,
   )
   const results: ProbeResult[] = []
+  const check = async (
+    name: string,
+    request: Question,
+    expected: string,
+    run: () => CheckResult | Promise<CheckResult>,
+  ): Promise<void> => {
+    const probe = `${name} ${request.from || 'outside'} → ${request.to}`
+    try {
+      results.push(resultOf(probe, expected, await run()))
+    } catch (error) {
+      if (!(error instanceof UnknownNameError)) throw error
+      results.push({ probe, outcome: 'failed', detail: printUnknownName(error.message, cluster.input) })
+    }
+  }
   for (const [index, connection] of connections.entries()) {
     const { verdict, cause, backend } = connection.expect
     const request = { ...requestOf(connection), credentials: connection.credentials }
     const expected = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
-    results.push(
-      resultOf(`connections[${index}]`, request, expected, await checkConnection(cluster, request, connection.expect)),
-    )
+    await check(`connections[${index}]`, request, expected, () => checkConnection(cluster, request, connection.expect))
   }
   for (const [index, request] of requireLogin.map(requestOf).entries())
-    results.push(resultOf(`requireLogin[${index}]`, request, 'a login', checkLogin(cluster, request)))
+    await check(`requireLogin[${index}]`, request, 'a login', () => checkLogin(cluster, request))
   for (const [index, request] of isolated.map(requestOf).entries())
-    results.push(resultOf(`isolated[${index}]`, request, 'no way', checkIsolation(cluster, request)))
+    await check(`isolated[${index}]`, request, 'no way', () => checkIsolation(cluster, request))
   return results
 }
 
@@ -64,13 +78,7 @@ function requestOf({
   return { from, to, method, headers: Object.entries(headers).map((header) => header.join(': ')) }
 }
 
-function resultOf(
-  name: string,
-  { from, to }: Question,
-  expected: string,
-  { holds, diagnosis, finding }: CheckResult,
-): ProbeResult {
-  const probe = `${name} ${from || 'outside'} → ${to}`
+function resultOf(probe: string, expected: string, { holds, diagnosis, finding }: CheckResult): ProbeResult {
   if (holds) return { probe, outcome: 'passed' }
   const snippetHop = diagnosis.hops.find(({ directive }) => directive !== undefined)
   if (snippetHop && diagnosis.verdict === 'unknown') return { probe, outcome: 'skipped', detail: snippetHop.what }

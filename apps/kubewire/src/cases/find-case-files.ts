@@ -6,7 +6,7 @@ import { basename, join } from 'node:path'
 import { compareText } from '@kubewire/kube-model'
 import { isDirectory, isInside, readFileText } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
-import { hasAssertionKey } from './read-case.ts'
+import { resemblesScenario } from './read-case.ts'
 
 /**
  * Returns the given files, with each directory replaced by its YAML files (sorted, recursive, without node_modules).
@@ -31,7 +31,7 @@ export async function findCaseFiles(paths: readonly string[]): Promise<readonly 
  * lock file of an editor.
  */
 function mayBeLinkedScenario(path: string): boolean {
-  return existsSync(path) ? hasAssertionKey(readFileText(path)) : !basename(path).startsWith('.#')
+  return existsSync(path) ? resemblesScenario(readFileText(path)) : !basename(path).startsWith('.#')
 }
 
 /** Follows symbolic links. */

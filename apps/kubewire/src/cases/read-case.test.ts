@@ -88,7 +88,7 @@ it.each([
     "queries: [{q: a, transport: TCP, edns: {udpSize: '512', do: 0}, expect: {aa: 1, ordered: null}}]",
     'queries: [{q: a, transport: tcp, edns: {udpSize: 512, do: false}, expect: {aa: true, ordered: false}}]',
   ],
-  [flow('{ip: a, kind: outside}', 80), flow('{ip: a}', 80)],
+  ...['outside', 'Internet', 'client', "''"].map((kind) => [flow(`{ip: a, kind: ${kind}}`, 80), flow('{ip: a}', 80)]),
   [
     'config: {nodeName: a}\nchains: [{table: nat, chain: A, saved: [b]}]',
     'config: {nodeName: a}\nchains: [{table: nat, chain: A, rules: [], saved: [b]}]',
@@ -99,7 +99,6 @@ it.each([
 })
 
 it.each([
-  [flow('{ip: a, kind: pods}', 80), /found "pods"/],
   ['config: {nodeName: a}\nchains: [{table: nat, chain: A}]', /something to compare/],
   ['requests: [{repeat: x, expect: {status: 404}}]', /repeat: expected a number, found "x"/],
   ["requests: [{repeat: '1.5', expect: {status: 404}}]", /expected a whole number/],
@@ -109,4 +108,8 @@ it.each([
   ["requests: [{expect: {notSeen: ''}}]", /something to compare/],
 ])('guesses no meaning for %s', (text, wanted) => {
   expect(read(text)).toMatch(wanted)
+})
+
+it('keeps an unknown kind of client, which then fails its own flow', () => {
+  expect(JSON.stringify(parseCase('a.yaml', flow('{ip: a, kind: host}', 80)))).toContain('"kind":"host"')
 })

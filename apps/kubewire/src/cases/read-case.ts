@@ -53,6 +53,25 @@ export const hasAssertionKey = (text: string): boolean =>
     text,
   )
 
+/** Reports whether a text is meant as a scenario, even if the key of its assertions is misspelt. */
+export function resemblesScenario(text: string): boolean {
+  if (hasAssertionKey(text)) return true
+  const parsed = parseYaml(text)
+  if ('error' in parsed) return /^scenario:/m.test(text)
+  const { value } = parsed
+  if (!isMapping(value) || 'apiVersion' in value) return false
+  const { scenario, manifests } = value
+  // Helm values may have `manifests` too, but theirs are objects or blocks of YAML.
+  const isPath = (item: unknown): boolean => typeof item === 'string' && !item.includes('\n')
+  const isAssertion = (item: unknown): boolean =>
+    isMapping(item) && ('expect' in item || /^(?:https?:\/\/|[a-z]+\/[\w.-])/.test(String(item['to'])))
+  return (
+    typeof scenario === 'string' ||
+    (Array.isArray(manifests) && manifests.some(isPath)) ||
+    Object.values(value).some((list) => Array.isArray(list) && list.some(isAssertion))
+  )
+}
+
 const expectedKeysMessage =
   'expected connections, queries (dns), config with a nodeName (proxy), or requests and a cluster or manifests (ingress)'
 

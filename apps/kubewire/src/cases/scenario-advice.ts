@@ -1,9 +1,6 @@
 // Rewords advice for `kubewire test`, which takes from a scenario what other commands take from flags.
 
 const rewordings: readonly (readonly [RegExp, string])[] = [
-  [/ \(see --allow-downloads\)/g, ''],
-  [/its dependencies need --allow-downloads/g, 'tests download nothing, so run helm dependency build first'],
-  [/pass --allow-downloads, or install/g, 'install'],
   [/ Use --debug flag to render out invalid YAML/g, ''],
   [/, or pipe rendered manifests to -f -/g, ''],
   [/ask with --from /g, 'set from to '],

@@ -101,11 +101,12 @@ function entryForFinding(
  * Removes the side's revision or directory from the file names in a message, so that `in main:k8s/web.yaml` becomes
  * `in k8s/web.yaml`. `init --accept` and CI compare different revisions, and must get the same entry.
  *
- * @param prefixes - longest first; one is removed only after a space or an opening parenthesis
+ * @param prefixes - longest first; one is removed only after a space, an opening parenthesis or a single quote
  */
 function withoutSidePrefixes(text: string, prefixes: readonly string[]): string {
   let stripped = text
-  for (const prefix of prefixes) stripped = stripped.replaceAll(` ${prefix}`, ' ').replaceAll(`(${prefix}`, '(')
+  for (const prefix of prefixes)
+    for (const before of [' ', '(', "'"]) stripped = stripped.replaceAll(before + prefix, before)
   return stripped
 }
 

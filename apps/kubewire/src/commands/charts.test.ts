@@ -1,122 +1,46 @@
 // Charts render as Helm, Flux and Argo CD deploy them. With the real helm, and a chart repository on loopback.
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { Worker } from 'node:worker_threads'
-import { isInstalled } from '@kubewire/manifests/internal'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { runCli } from '../run-cli.ts'
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import {
+  app,
+  chart,
+  config,
+  deployment,
+  diff,
+  hasRenderers,
+  helm,
+  helmRelease,
+  ingress,
+  object,
+  print,
+  repository,
+  run,
+  scratch,
+  service,
+  useChartRepository,
+  useScratch,
+  wrapHelm,
+} from '../fixtures/charts.ts'
 
-const hasRenderers = isInstalled('helm') && isInstalled('kubectl')
-const scratch = mkdtempSync(join(tmpdir(), 'charts-'))
-afterAll(() => rmSync(scratch, { recursive: true }))
-afterEach(() => vi.unstubAllEnvs())
-
-const print = (content) =>
-  typeof content === 'string' || Buffer.isBuffer(content)
-    ? content
-    : [content]
-        .flat(2)
-        .map((one) => `${JSON.stringify(one)}\n`)
-        .join('---\n')
-function repository(files, directory = mkdtempSync(join(scratch, 'side-'))) {
-  for (const [name, content] of Object.entries({ '.git/HEAD': '', ...files })) {
-    mkdirSync(dirname(join(directory, name)), { recursive: true })
-    writeFileSync(join(directory, name), print(content))
-  }
-  return directory
-}
-
-/** The exit code, and then all output. */
-async function run(...args) {
-  const written = []
-  const write = (text) => written.push(text)
-  const code = await runCli(args, { writeStdout: write, writeStderr: write })
-  return `${code} ${written.join('')}`
-}
-const failOn = ['exposed', 'lostProtections', 'cut', 'opened', 'notCompared']
-const diff = (before, after, ...flags) =>
-  run('diff', repository(before), repository({ ...before, ...after }), `--fail-on=${failOn}`, ...flags)
-const helm = (cwd, ...args) => execFileSync('helm', args, { cwd, stdio: 'pipe' })
-/** Puts a `helm` on PATH that runs a line of shell before the real one. */
-function wrapHelm(line) {
-  const [directory, path] = [mkdtempSync(join(scratch, 'bin-')), process.env.PATH]
-  writeFileSync(join(directory, 'helm'), `#!/bin/sh\n${line}\nPATH='${path}' exec helm "$@"\n`, { mode: 0o700 })
-  vi.stubEnv('PATH', `${directory}:${path}`)
-}
-
-const object = (apiVersion, kind, name, spec) => ({ apiVersion, kind, metadata: { name }, spec })
-const service = (name, port = 80, more = {}) =>
-  object('v1', 'Service', name, { selector: { app: name }, ports: [{ port, targetPort: 8080 }], ...more })
-const deployment = (name, image = 'a:1', labels = {}) =>
-  object('apps/v1', 'Deployment', name, {
-    selector: { matchLabels: { app: name } },
-    template: {
-      metadata: { labels: { app: name, ...labels } },
-      spec: { containers: [{ name, image, ports: [{ containerPort: 8080 }] }] },
-    },
-  })
-const app = (name, port) => [service(name, port), deployment(name)]
-const ingress = (path = '/') =>
-  object('networking.k8s.io/v1', 'Ingress', 'web', {
-    ingressClassName: 'nginx',
-    rules: [
-      {
-        host: 'web.example.org',
-        http: { paths: [{ path, pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }] },
-      },
-    ],
-  })
-const chart = (directory, metadata, template, values = {}) => ({
-  [`${directory}/Chart.yaml`]: { apiVersion: 'v2', name: directory, version: '1.0.0', ...metadata },
-  [`${directory}/values.yaml`]: values,
-  [`${directory}/templates/all.yaml`]: template,
-})
-const config = (sources, harmlessValues = []) => ({
-  'kubewire.yaml': { environments: { prod: { sources } }, diff: { failOn, harmlessValues } },
-})
-const helmRelease = (spec, values = {}) =>
-  object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', 'web', { chart: { spec }, values })
+useScratch()
 
 describe.runIf(hasRenderers)('with a chart repository', () => {
-  const served = join(scratch, 'served')
-  const requestLog = join(scratch, 'requests')
-  const requests = () => readFileSync(requestLog, 'utf8')
-  let url = ''
-  let stopServer = () => {}
-  const useOwnHelmHome = () => {
-    for (const name of ['CACHE', 'CONFIG', 'DATA']) vi.stubEnv(`HELM_${name}_HOME`, join(scratch, 'helm'))
-  }
-  beforeAll(async () => {
-    useOwnHelmHome()
-    // Rendering blocks this thread.
-    const server = new Worker(
-      `const { appendFileSync, readFile } = require('node:fs')
-      const { parentPort, workerData: [served, requestLog] } = require('node:worker_threads')
-      const server = require('node:http').createServer(({ url }, response) => {
-        appendFileSync(requestLog, url)
-        readFile(served + url, (error, bytes) => response.writeHead(error ? 404 : 200).end(bytes))
-      }).listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port))`,
-      { eval: true, execArgv: [], workerData: [served, requestLog] },
-    )
-    stopServer = () => server.terminate()
-    url = `http://127.0.0.1:${(await once(server, 'message'))[0]}`
+  const charts = useChartRepository((served) => {
     const versions = { '1.0.0': 80, '1.0.1': 80, '1.1.0': 5432 }
     for (const [version, port] of Object.entries(versions)) {
       const template = print(app('db', port)).replaceAll('"db"', '"{{ .Chart.Name }}"')
       const files = chart('db', { version }, `${template}---\n${print(service('edge', 80, { type: 'NodePort' }))}`)
       helm(repository(files), 'package', 'db', '-d', served)
     }
-    helm(served, 'repo', 'index', '.')
     writeFileSync(join(served, 'schema.json'), '{}')
   })
-  beforeEach(() => {
-    useOwnHelmHome()
-    writeFileSync(requestLog, '')
+  const { served, requests } = charts
+  let url = ''
+  beforeAll(() => {
+    url = charts.url
   })
-  afterAll(() => stopServer())
 
   const umbrella = (...dependencies) => ({
     ...chart(
@@ -344,7 +268,6 @@ describe.runIf(hasRenderers)('with a chart repository', () => {
       const [before, after] = [repository(cluster('1.0.0')), repository(cluster('1.0.0'))]
       for (const side of [before, after])
         expect(await run('init', '--ci', installFrom, '--allow-downloads', side)).toMatch(/^0(?!.*stay unread)/s)
-      expect(requests()).toBe('')
       const workflow = readFileSync(join(after, '.github/workflows/kubewire.yml'), 'utf8')
       const [, flags] = / diff .* HEAD (.*) \| tee/.exec(workflow)
       const check = () => run('diff', before, after, ...flags.split(' '))

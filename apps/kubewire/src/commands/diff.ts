@@ -94,7 +94,8 @@ export function compareFromArgv(argv: readonly string[], output: Output): Promis
 }
 
 async function compareEnvironments(invocation: Invocation<typeof flags>): Promise<DiffRun> {
-  const { values, explicitFlags, output } = invocation
+  const { explicitFlags, output } = invocation
+  const values = { ...invocation.values, comparesPolicies: true }
   const proxy = await readProxySettings(values, output)
   const corefile = await readCorefileFlag(values, output)
   const {
@@ -106,7 +107,7 @@ async function compareEnvironments(invocation: Invocation<typeof flags>): Promis
     notCompared,
     hasUncomparedChanges,
     problems,
-  } = await compareSides(invocation, (before, after, environmentValues) =>
+  } = await compareSides({ ...invocation, values }, (before, after, environmentValues) =>
     diff(before, after, {
       ingress: ingressOptionsOf(environmentValues, explicitFlags),
       proxy: { ...proxy, clusterCidrs: environmentValues['cluster-cidr'] },

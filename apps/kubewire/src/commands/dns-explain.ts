@@ -2,7 +2,7 @@
 // tries the search domains of the Pod's resolv.conf.
 
 import { explainDns } from '@kubewire/analysis'
-import { typeNumber } from '@kubewire/dns-core'
+import { typeNumber } from '@kubewire/dns-core/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'

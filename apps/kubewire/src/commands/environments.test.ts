@@ -385,12 +385,12 @@ spec: {destination: {namespace: wiki}, source: {repoURL: "https://charts.invalid
     expect(await run('diff HEAD .', base(2, 'other'))).toMatch(/^1 .*other.*\(added\)/s)
   })
 
-  it('is told apart from what is not compared and has not changed', async () => {
+  it('is listed without the remote chart that has not changed', async () => {
     commit({ ...declared(), ...release('a: b'), ...database(1) })
     const text = await run('diff HEAD .', database(2))
     expect(text.match(/^needs review, .*/gm)).toEqual([expect.stringContaining('db (changed)')])
-    expect(text).toMatch(/^not compared: .*HelmRelease/m)
-    expect(await run('diff HEAD . -o markdown')).toMatch(/Not compared:.*db.*\n\n<details>[\s\S]*HelmRelease/)
+    expect(text).not.toContain('HelmRelease')
+    expect(await run('diff HEAD . -o markdown')).toMatch(/Not compared:.*db.*\n\n<details>(?![\s\S]*HelmRelease)/)
     expect(await run('diff HEAD . -o json')).toMatch(/"uncomparedChanges": \[\s*"in a: [^"]*db \(changed\)[^"]*"\s*\]/)
   })
 
@@ -518,6 +518,8 @@ describe.skipIf(!hasGit || !hasHelm || !isInstalled('kubectl'))('only what was r
     commit({ ...declared(), 'k8s/s.yaml': service, [file]: broken })
     expect(await run('diff HEAD .', { [file]: whole })).toMatch(/^1.*fails because of: notCompared/s)
     expect(await run('diff . HEAD')).toMatch(/^3/)
+    expect(await run('init --accept HEAD')).toMatch(/^0/)
+    expect(await run('diff HEAD . --accepted kubewire-accepted.yaml')).toMatch(/^0/)
   })
 })
 

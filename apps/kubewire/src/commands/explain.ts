@@ -11,7 +11,7 @@ import {
 } from '@kubewire/analysis'
 import {
   assertSafeProbeRequest,
-  checkPrivateEntries,
+  checkStatedLists,
   describeSkipped,
   isUnreadableInput,
   parseConnectionTarget,
@@ -96,7 +96,7 @@ export const command: CliCommand = defineCommand({
     const options = {
       syntax: 'command' as const,
       isComplete: values.complete,
-      private: checkPrivateEntries(values.private),
+      ...checkStatedLists(values),
       ingress: ingressOptionsOf(values, explicitFlags),
       // The simulated kube-proxy gets the `--config` file and the input's Pod CIDRs. Its other flags are left unset.
       proxy: await readProxySettings(

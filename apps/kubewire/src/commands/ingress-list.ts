@@ -3,14 +3,8 @@
 // servers, backends and certificates that it derives from the objects.
 
 import { printRef } from '@kubewire/kube-model'
-import {
-  type Backend,
-  backendsByName,
-  defaultBackendName,
-  type Location,
-  type Model,
-  type Server,
-} from '@kubewire/nginx-gen'
+import type { Backend, Location, Model, Server } from '@kubewire/nginx-gen'
+import { backendsByName, defaultBackendName } from '@kubewire/nginx-gen/internal'
 import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'

@@ -3,7 +3,8 @@
 // prints that table and the nginx configuration of its routes. With `--static`, or if the table is empty, it prints an
 // nginx.conf with one server block per host instead.
 
-import { type ConfigTree, catchAllHost, type Model, printConfig, renderConfig, renderRouted } from '@kubewire/nginx-gen'
+import { type ConfigTree, type Model, printConfig, renderConfig } from '@kubewire/nginx-gen'
+import { catchAllHost, renderRouted } from '@kubewire/nginx-gen/internal'
 import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printRoutes } from '../output/print-routes.ts'

@@ -12,6 +12,7 @@ import type { InputPair } from '../input/diff-sides.ts'
 import { writePullRequestRevisions } from '../input/git.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
 import { reportProblems } from '../output/report-problems.ts'
+import type { DownloadPlan } from '../starter/plan-downloads.ts'
 import { planTests, type RenderedEnvironment } from '../starter/plan-tests.ts'
 import { applyTestFileUpdate, workflowNotes } from '../starter/update-ci-files.ts'
 import { buildAcceptedEntries } from './accept-changes.ts'
@@ -22,7 +23,6 @@ interface AcceptFlagValues {
   /** The target branch of the pull request, or a directory with that branch's files. */
   readonly accept: string
   readonly 'dry-run': boolean
-  readonly 'allow-downloads': boolean
 }
 
 /**
@@ -36,6 +36,7 @@ export async function acceptChanges(
   config: RepositoryConfig,
   renderedEnvironments: readonly RenderedEnvironment[],
   values: AcceptFlagValues,
+  downloads: DownloadPlan,
   output: Output,
 ): Promise<ExitCode> {
   const { directory, settings } = config
@@ -45,7 +46,7 @@ export async function acceptChanges(
   const sideArgs = isDirectory(values.accept)
     ? [values.accept, directory]
     : writePullRequestRevisions(values.accept).map((revision) => `${revision}:${directory}`)
-  const flags = [`--accepted=${acceptedFileName}`, `--allow-downloads=${values['allow-downloads']}`]
+  const flags = [`--accepted=${acceptedFileName}`, `--allow-downloads=${downloads.diff}`]
   const { result, sides } = await compareFromArgv([...flags, '--', ...sideArgs], output)
   if (result.problems.length > 0) return reportProblems(output, result.problems)
   // The entries of the target branch's file, or the error from reading it.
@@ -57,7 +58,7 @@ export async function acceptChanges(
   const entries = buildAcceptedEntries(result, sides)
     .map(({ entry }) => entry)
     .filter(({ section }) => section !== 'changes' || recordsOtherChanges)
-  const tests = await planTests(config, renderedEnvironments)
+  const tests = await planTests(config, renderedEnvironments, downloads)
   if (tests.files.some(({ oldText, updated }) => updated?.text !== oldText))
     for (const pair of sides.inputPairs) refuseNewCopies(pair, config)
   writeStderrLines(output, [

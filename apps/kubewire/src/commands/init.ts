@@ -13,13 +13,15 @@ import {
   isDirectory,
   type RepositoryConfig,
   readConfigAt,
+  repositoryRoot,
 } from '@kubewire/manifests/internal'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { writeStderrLines } from '../output/output.ts'
 import { guardWrite } from '../output/write-file.ts'
 import { adviceOnDiffCoverage, adviceOnDownloads } from '../starter/advice.ts'
-import { planCiFiles, type StarterFile, workflowAllowsDownloads } from '../starter/ci-files.ts'
+import { planCiFiles, type StarterFile } from '../starter/ci-files.ts'
+import { type DownloadPlan, downloadsForTests, planDownloads } from '../starter/plan-downloads.ts'
 import type { RenderedEnvironment } from '../starter/plan-tests.ts'
 import { printStarterConfig } from '../starter/print-config.ts'
 import {
@@ -52,7 +54,7 @@ const flags = {
   'allow-downloads': {
     kind: 'bool',
     default: false,
-    help: "with --ci: let the workflow's diff download remote charts and bases; --accept follows the workflow unless this is set",
+    help: 'with --ci: download remote charts and bases, now and in the workflow; with --accept: for diff, which otherwise follows the workflow',
   },
   'dry-run': { kind: 'bool', default: false, help: 'print the files instead of writing them' },
 } as const
@@ -62,7 +64,9 @@ interface InitContext extends Omit<Invocation<typeof flags>, 'args'> {
   readonly directory: string
   /** The path of kubewire.yaml, which may not exist yet. */
   readonly configPath: string
+  /** Renders without downloads. */
   readonly render: RenderEnvironment
+  readonly renderWithDownloads: RenderEnvironment
 }
 
 export const command: CliCommand = defineCommand({
@@ -76,7 +80,11 @@ export const command: CliCommand = defineCommand({
       throw new UsageError('--allow-downloads needs --ci or --accept')
     const gitPackage = explicitFlags.has('install-from') ? parseInstallSource(values['install-from']) : undefined
     const configPath = join(directory, configFileName)
-    const context = { values, explicitFlags, output, directory, configPath, render: createCachedRenderer(output) }
+    const renderers = {
+      render: createCachedRenderer(output, false),
+      renderWithDownloads: createCachedRenderer(output, true),
+    }
+    const context = { values, explicitFlags, output, directory, configPath, ...renderers }
     if (explicitFlags.has('accept')) return runAccept(context)
     if (values.ci) await initCi(context, gitPackage)
     else initConfig(context)
@@ -90,7 +98,7 @@ function initConfig(context: InitContext): void {
   const proposal = proposeConfig(directory, render)
   writeStderrLines(output, describeEnvironmentsToJoin(declaredEnvironments(directory), proposal))
   rejectExistingConfig(context)
-  const rendered = renderWithAdvice(proposal, context)
+  const rendered = renderWithAdvice(proposal, render, context)
   // The second argument lists the environments to comment out. Only `--ci` does that.
   const text = printStarterConfig(
     rendered.map(({ environment }) => environment),
@@ -110,21 +118,25 @@ function initConfig(context: InitContext): void {
  * @param gitPackage - the git repository from which the workflow builds kubewire, if `--install-from` is given
  */
 async function initCi(context: InitContext, gitPackage: string | undefined): Promise<void> {
-  const { output, directory, configPath, render } = context
+  const { output, directory, configPath, render, renderWithDownloads } = context
   const existingConfig = readConfigAt(directory)
   // The file may exist without being a configuration, because a Kubernetes manifest can be called kubewire.yaml too.
   if (existingConfig === undefined) rejectExistingConfig(context)
-  const proposal = proposeConfig(directory, render)
+  const downloads = downloadsOf(context)
+  const renderTested = downloadsForTests(downloads) ? renderWithDownloads : render
+  const proposal = proposeConfig(directory, render, existingConfig ? render : renderTested)
   const config = existingConfig ?? proposal
-  const rendered = renderWithAdvice(config, context)
+  const rendered = renderWithAdvice(config, renderTested, context)
   // A proposed environment that does not render would fail every run of the workflow, so it is written commented out.
   const isCommentedOut = ({ input, needsDownloads }: RenderedEnvironment): boolean =>
-    existingConfig === undefined && input === undefined && !(needsDownloads && allowsDownloads(config, context))
+    existingConfig === undefined && input === undefined && !(needsDownloads && downloads.diff)
   const commentedOut = rendered.filter(isCommentedOut).map(({ environment }) => environment)
   const active = rendered.filter((result) => !isCommentedOut(result))
   if (active.length === 0)
     throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
-  const { files, notes } = await planCiFiles(config, active, gitPackage, allowsDownloads(config, context))
+  const renderOffline = (): readonly RenderedEnvironment[] =>
+    active.map(({ environment }) => tryRendering(environment, render))
+  const { files, notes } = await planCiFiles(config, active, renderOffline, gitPackage, downloads)
   const commentedOutNames = commentedOut.map(({ name }) => name)
   writeStderrLines(output, [...titledListLines('commented out until they render', commentedOutNames), ...notes])
   const outdatedNotes = existingConfig ? describeConfigGaps(rendered, proposal, render) : []
@@ -137,17 +149,19 @@ async function initCi(context: InitContext, gitPackage: string | undefined): Pro
 
 /** `kubewire init --accept TARGET_BRANCH`: records the findings of `kubewire diff` as intended. */
 function runAccept(context: InitContext): Promise<ExitCode> {
-  const { values, output, directory, configPath, render } = context
+  const { values, output, directory, configPath, render, renderWithDownloads } = context
   const config = readConfigAt(directory)
   if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
   if (config === undefined) throw new UsageError(`--accept needs ${configPath}; run kubewire init --ci first`)
-  const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
-  return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads(config, context) }, output)
+  const downloads = downloadsOf(context)
+  const renderTested = downloadsForTests(downloads) ? renderWithDownloads : render
+  const rendered = environmentsOf(config).map((environment) => tryRendering(environment, renderTested))
+  return acceptChanges(config, rendered, values, downloads, output)
 }
 
-/** Reports whether `diff` downloads in CI. The flag decides, and without it the existing workflow. */
-function allowsDownloads(config: RepositoryConfig, { values, explicitFlags }: InitContext): boolean {
-  return explicitFlags.has('allow-downloads') ? values['allow-downloads'] : workflowAllowsDownloads(config)
+function downloadsOf({ values, explicitFlags, directory }: InitContext): DownloadPlan {
+  const flag = explicitFlags.has('allow-downloads') ? values['allow-downloads'] : undefined
+  return planDownloads({ root: repositoryRoot(directory) }, flag, values.ci)
 }
 
 /** An invalid kubewire.yaml declares none, so that `--dry-run` can still print a new one. */
@@ -167,16 +181,20 @@ function rejectExistingConfig({ values, configPath }: InitContext): void {
 }
 
 /** Renders every environment, and prints the outcome of each, followed by advice on what needs the user's attention. */
-function renderWithAdvice(config: RepositoryConfig, context: InitContext): readonly RenderedEnvironment[] {
-  const { output, directory, render } = context
+function renderWithAdvice(
+  config: RepositoryConfig,
+  render: RenderEnvironment,
+  context: InitContext,
+): readonly RenderedEnvironment[] {
+  const { output, directory } = context
   const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
   if (rendered.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
-  const downloads = allowsDownloads(config, context)
+  const downloads = downloadsOf(context)
   const inputs = rendered.flatMap(({ input }) => input ?? [])
   writeStderrLines(output, [
-    ...rendered.flatMap(({ lines, needsDownloads }) => (needsDownloads && downloads ? [] : lines)),
+    ...rendered.flatMap(({ lines, needsDownloads }) => (needsDownloads && downloads.diff ? [] : lines)),
     ...adviceOnDiffCoverage(config, inputs),
-    ...(downloads ? [] : adviceOnDownloads(inputs)),
+    ...adviceOnDownloads(inputs, downloads),
   ])
   return rendered
 }

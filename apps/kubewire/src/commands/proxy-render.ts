@@ -2,7 +2,8 @@
 // for IPv4 and then for IPv6.
 
 import { checkNodeName, nftOptionsOf, printJson, usesNftables } from '@kubewire/analysis/internal'
-import { buildNftTable, buildRuleset, planNftLoad, printRestore, printSave } from '@kubewire/iptables-gen'
+import { buildNftTable, buildRuleset, printRestore, printSave } from '@kubewire/iptables-gen'
+import { planNftLoad } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'

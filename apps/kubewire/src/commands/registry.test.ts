@@ -184,6 +184,12 @@ test('an Ingress of another class is named, and a Corefile that cannot be used e
   expect(notes).toMatch(/nonsense/)
 })
 
+test.each(['dns render', 'dns explain a.example'])('%s names the plugin and the line of an error', async (command) => {
+  await writeFile(join(folder, 'Corefile'), '.:53 {\n  whoami\n  cache {\n    nonsense\n  }\n}\n')
+  const { notes } = await run(`${command} -f FILE --corefile DIR/Corefile`)
+  expect(notes).toMatch(/plugin\/cache: \S*Corefile:4 - /)
+})
+
 test('lines of a configuration that nginx does not know are named beside the answer', async () => {
   await writeFile(join(folder, 'odd.conf'), 'http { server { listen 80;\n  servername x; return 404; } }\n')
   const { code, notes } = await run('ingress explain http://x/ --config DIR/odd.conf')

@@ -186,10 +186,11 @@ it.runIf(hasRenderers)('a chart sees a current Kubernetes', async () => {
   expect(await run('lint -f @/chart', chart)).toMatchObject({ code: 0 })
 })
 
-it('without kubectl and helm, -R reads the files and counts the rest', async () => {
+it('without kubectl and helm, -R fails, and counts what it did not render', async () => {
   vi.stubEnv('PATH', scratch)
-  const { all } = await run('lint -R -f @ --exclude old', repository).finally(vi.unstubAllEnvs)
-  for (const words of ['kustomizations not rendered', 'patches not applied: 1', 'helm is not on PATH'])
+  const { code, all } = await run('lint -R -f @ --exclude old', repository).finally(vi.unstubAllEnvs)
+  expect(code).toBe(3)
+  for (const words of ['kustomizations not rendered', 'kubectl is not on PATH', 'helm is not on PATH'])
     expect(all).toContain(words)
 })
 

@@ -17,8 +17,8 @@ import type { Output } from '../output/output.ts'
 import { writeStderrLines } from '../output/output.ts'
 import type { ClusterLoader } from './load-scenario-cluster.ts'
 
-const { cluster, complete, podCidr } = commonFileKeys
-const clusterKeys = partial(object({ cluster, complete, podCidr, private: commonFileKeys.private }))
+const { cluster, complete, podCidr, reviewed } = commonFileKeys
+const clusterKeys = partial(object({ cluster, complete, podCidr, private: commonFileKeys.private, reviewed }))
 
 /**
  * Runs a scenario. An unexpected error while evaluating it, or a scenario without assertions, gives one failed probe.
@@ -47,8 +47,8 @@ export async function runCase(scenario: ParsedCase, load: ClusterLoader, output:
   })
   try {
     const own = parse(clusterKeys, file.data)
-    const privateNames = [...(environment?.private ?? []), ...(own.private ?? [])]
-    const keys = { complete: environment?.complete, ...own, private: privateNames }
+    const joined = (list: 'private' | 'reviewed'): string[] => [...(environment?.[list] ?? []), ...(own[list] ?? [])]
+    const keys = { complete: environment?.complete, ...own, private: joined('private'), reviewed: joined('reviewed') }
     const manifests = clusterWith?.(keys)
     const onNote = (note: string): void => writeStderrLines(output, [`${file.path}: ${note}`])
     return resultOf(await area.run(file, { manifests, environment, onNote }))

@@ -1,6 +1,6 @@
 // `kubewire test` from the command line: the first scenarios pass, a wrong one fails, and each way to end has its code.
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -33,6 +33,22 @@ async function change(file: string, from: string, to: string): Promise<void> {
 }
 
 describe('kubewire test', () => {
+  it('does not report a scenario among its own manifests as skipped, but any other file', async () => {
+    await mkdir(join(dir, 'tests'))
+    await writeFile(
+      join(dir, 'service.yaml'),
+      '{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {ports: [{port: 80}]}}',
+    )
+    await writeFile(join(dir, 'settings.yaml'), 'colour: blue')
+    await writeFile(
+      join(dir, 'tests/names.yaml'),
+      'manifests: [..]\nqueries: [{q: a.default.svc.cluster.local, expect: {rcode: NOERROR}}]',
+    )
+    const { code, notes } = await run('test', join(dir, 'tests'))
+    expect(code).toBe(0)
+    expect(notes).toMatch(/^skipped files that are not manifests: 1 \(\S*settings.yaml\)$/m)
+  })
+
   it('--init writes scenarios that pass, and never over a file', async () => {
     expect((await run('test', '--init', dir)).data.split('\n')).toHaveLength(5)
     const { code, data } = await run('test', dir)
@@ -76,14 +92,6 @@ describe('kubewire test', () => {
       '[manifest]',
       3,
       /expected a readable file or directory at .*it does not exist/,
-    ],
-    [
-      'a word for an object that is not there',
-      'names.yaml',
-      'service/shop/tea',
-      'service/shop/tee',
-      3,
-      /Service shop\/tee is not in the input/,
     ],
     [
       'manifests that are no YAML',

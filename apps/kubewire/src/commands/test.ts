@@ -29,6 +29,7 @@ const flags = {
     default: '',
     help: 'the environment of kubewire.yaml for scenarios that name neither manifests nor an environment',
   },
+  'allow-downloads': { kind: 'bool', default: false, help: 'let kubectl and helm fetch remote charts and bases' },
   'allow-skips': { kind: 'bool', default: false, help: 'pass even if some assertions cannot be evaluated offline' },
   output: { kind: 'string', default: 'tap', help: 'tap, junit or json', shorthand: 'o' },
 } as const
@@ -47,8 +48,9 @@ export const command: CliCommand = defineCommand({
     const results: ScenarioFileResult[] = []
     let hasInvalidFiles = false
     let usesEnv = false
-    const loader = createClusterLoader(output)
-    for (const path of await findCaseFiles(paths)) {
+    const files = await findCaseFiles(paths)
+    const loader = createClusterLoader(output, values['allow-downloads'] === true, files)
+    for (const path of files) {
       const run = await runFile(path, values.env, loader, output)
       usesEnv ||= run.usesEnv === true
       hasInvalidFiles ||= run.isInvalid

@@ -30,6 +30,7 @@ const flags = {
 } as const
 
 export const command: CliCommand = defineCommand({
+  followsInput: true,
   usage: '[-f FILE] [flags]',
   flags,
   // kubewire.yaml is read again with the manifests.

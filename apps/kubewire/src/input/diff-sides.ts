@@ -6,6 +6,7 @@
 
 import { type Input, readManifests } from '@kubewire/analysis'
 import { type EditedField, findEditedFields, selectInputs } from '@kubewire/analysis/internal'
+import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import type { Environment, ProjectSettings, UnstableFields } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import type { AcceptedFile } from './accepted-file.ts'
@@ -25,6 +26,8 @@ export interface SideFlagValues extends Omit<InputValues, 'filename' | 'kustomiz
   readonly accepted?: string
   /** Whether the new side's file is about to be replaced, so that a merge conflict in it is not an error. */
   readonly rewritesAcceptedFile?: boolean
+  /** Whether the command compares NetworkPolicies, which the diffs of single components do not. */
+  readonly comparesPolicies?: boolean
 }
 
 /** The old and the new input of one environment. */
@@ -52,9 +55,19 @@ export function buildInputPair(
   values: SideFlagValues,
   environment: Environment | undefined,
 ): InputPair {
-  const [before, after] = selectInputs(inputs, values)
+  const [before, after] = selectInputs(inputs.map(withoutUnresolvedRoutes), values)
   if (before === undefined || after === undefined) throw new Error('two inputs are compared')
   return { before, after, environment }
+}
+
+const routingKinds: readonly string[] = ['Ingress', 'Gateway', 'ListenerSet', ...routeKinds]
+
+/** Drops the errors of routes that lack the value of a variable. They are skipped, so their changes need review. */
+function withoutUnresolvedRoutes(input: Input): Input {
+  const problems = input.problems.filter(
+    ({ code, object }) => code !== 'CLI_UNRESOLVED_VARIABLE' || !routingKinds.includes(object.kind),
+  )
+  return problems.length === input.problems.length ? input : { ...input, problems }
 }
 
 /**

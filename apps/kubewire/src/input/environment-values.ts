@@ -64,7 +64,8 @@ function findConfig(path: string | undefined): ReturnType<typeof readConfigAt> {
 
 /**
  * Returns the flag values with the environment's charts and manifests as input. The environment also supplies
- * `--complete` (the files are the whole cluster), `--private` and `--cluster-cidr`, unless the user set those flags.
+ * `--complete` (the files are the whole cluster), `--private`, `--reviewed` and `--cluster-cidr`, unless the user set
+ * those flags.
  *
  * @param explicitFlags - the names of the flags that the user set
  */
@@ -81,6 +82,7 @@ export function withEnvironmentFlags<T extends object>(
     recursive: true,
     ...(!explicitFlags.has('complete') && { complete: environment.complete === true }),
     ...(!explicitFlags.has('private') && { private: environment.private ?? [] }),
+    ...(!explicitFlags.has('reviewed') && { reviewed: environment.reviewed ?? [] }),
     ...(!explicitFlags.has('cluster-cidr') && { 'cluster-cidr': environment.networks?.pods ?? [] }),
   }
 }

@@ -3,14 +3,14 @@
 import * as crypto from 'node:crypto'
 import type { IngressOptions } from '@kubewire/analysis'
 import { controllerOptionsIn, type Environment } from '@kubewire/manifests/internal'
+import { createKeyMatcher } from '@kubewire/nginx-gen'
+import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
 import {
   ingressFlags as controllerFlags,
   controllerOptionFlags,
-  createKeyMatcher,
   type IngressFlags,
   toControllerOptions,
-} from '@kubewire/nginx-gen'
-import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
+} from '@kubewire/nginx-gen/internal'
 
 // The controller's `-v` (log level) is excluded, because in kubewire `-v` means `--verbose`.
 const offeredFlagNames = controllerOptionFlags.filter((name) => name !== 'v')

@@ -2,7 +2,8 @@
 // Gateway API. It also lists the Gateway API objects.
 
 import { gatewayRoutesOf } from '@kubewire/analysis/internal'
-import { type Cluster, discoverGatewayKinds, type Resource, WatchError } from '@kubewire/informer'
+import { type Cluster, type Resource, WatchError } from '@kubewire/informer'
+import { discoverGatewayKinds } from '@kubewire/informer/internal'
 import { ConfigMaps, EndpointSlices, gatewayResource, Services } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
 import { snapshotOf } from '@kubewire/kube-model'

@@ -13,6 +13,8 @@ export interface ClusterReadContext {
   readonly output: Output
   /** The namespaces to list one by one if a cluster-wide list is forbidden. */
   readonly fallbackNamespaces: readonly string[]
+  /** The kinds whose objects keep `metadata.managedFields`. */
+  readonly kindsWithManagers?: ReadonlySet<string | undefined>
   /**
    * For each kind that was not listed cluster-wide, the namespaces in which it was listed, as in `{ Pod: ['shop'] }`.
    * The key of a third-party kind is `KIND.GROUP`. Each list function adds to it.
@@ -70,13 +72,14 @@ export async function listWherePermitted(
 
 /** Lists all pages of a kind in a namespace or `allNamespaces`. Returns `undefined` if the request is forbidden. */
 async function listAllPages(
-  { cluster, output }: ClusterReadContext,
+  { cluster, output, kindsWithManagers }: ClusterReadContext,
   resource: Resource<KubeObject>,
   namespace: string,
 ): Promise<readonly KubeObject[] | undefined> {
   const { kind, plural } = resource
   const source = cluster.source(resource, {
     retries: true,
+    managedFields: kindsWithManagers?.has(kind) ?? false,
     ...(namespace === allNamespaces ? {} : { namespace }),
     // Secrets of other types are read by name, and only if something references them.
     ...(kind === 'Secret' ? { fieldSelector: 'type=kubernetes.io/tls' } : {}),

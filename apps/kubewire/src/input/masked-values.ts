@@ -4,9 +4,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import {
-  canSuggestAsHarmless,
   type EditedField,
   findEditedValues,
+  hintsAtAccess,
   leafDigests,
   parseYamlOrKeepText,
 } from '@kubewire/analysis/internal'
@@ -53,6 +53,6 @@ export function findMaskedValueEdits(
     [[file, valueDigestsIn(newConfig, file)]],
     oldConfig.settings.diff?.harmlessValues,
   )
-    .filter(({ path }) => !canSuggestAsHarmless(path))
+    .filter(({ path }) => hintsAtAccess(path))
     .filter(({ path }) => hasNoEffect || isOverriddenEverywhere(path))
 }

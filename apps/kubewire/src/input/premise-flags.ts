@@ -7,4 +7,9 @@ export const premiseFlags = {
     default: [],
     help: 'a class, gateway/NAMESPACE/NAME or svc/NAMESPACE/NAME whose address is private; may be repeated',
   },
+  reviewed: {
+    kind: 'array',
+    default: [],
+    help: 'a key or object that is not simulated but lets nobody in, as an undecided answer names it; may be repeated',
+  },
 } as const

@@ -1,8 +1,8 @@
 // The flags of the commands that simulate kube-proxy, which select the node and the KubeProxyConfiguration.
 
 import type { ProxySettings } from '@kubewire/analysis'
-import { nftLayouts } from '@kubewire/iptables-gen'
 import { checkConfiguration, parseConfiguration, withDefaults } from '@kubewire/iptables-gen/config'
+import { nftLayouts } from '@kubewire/iptables-gen/internal'
 import type { ConfigMap } from '@kubewire/kube-model'
 import { printProblem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'

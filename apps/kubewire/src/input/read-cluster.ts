@@ -3,7 +3,7 @@
 // select-input.ts, because selected objects refer to objects without the labels.
 
 import { clusterInput, type Input } from '@kubewire/analysis'
-import { missingSecrets, type SecretName } from '@kubewire/analysis/internal'
+import { createAuthSecretFilter, isAnalysedKind, missingSecrets, type SecretName } from '@kubewire/analysis/internal'
 import { connectCluster } from '@kubewire/daemon-kit'
 import { apiClientOptions } from '@kubewire/daemon-kit/internal'
 import { type Cluster, type Resource, resourcePath, WatchError } from '@kubewire/informer'
@@ -22,6 +22,7 @@ import {
 import type { KubeObject } from '@kubewire/kube-model'
 import { withDefaultNamespace } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
+import { dnsLabelProblem } from '@kubewire/kube-model/internal'
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { version } from '../version.ts'
@@ -31,7 +32,7 @@ import { type ClusterReadContext, listWherePermitted, qualifiedKindName, thirdPa
 
 /** Options that extend what is read. */
 export interface ReadClusterOptions {
-  /** Objects that are about to be applied. The Secrets that they reference are read too. */
+  /** Objects that are about to be applied. The Secrets that they reference are read too, and who set each field. */
   readonly objectsToApply?: readonly KubeObject[]
   /**
    * The namespaces to list one by one if a cluster-wide list is forbidden. The namespace of the kubeconfig context is
@@ -96,7 +97,8 @@ export async function readClusterInput(
       cluster,
       values,
       output,
-      fallbackNamespaces: [...new Set([namespace, ...fallbackNamespaces])],
+      fallbackNamespaces: [...new Set([namespace, ...fallbackNamespaces])].filter((name) => !dnsLabelProblem(name)),
+      kindsWithManagers: new Set(objectsToApply.map(({ kind }) => kind)),
       listedNamespacesByKind: {},
     }
     const objects: KubeObject[] = []
@@ -107,8 +109,15 @@ export async function readClusterInput(
     // Only Secrets of type kubernetes.io/tls were listed. Fetch any other referenced Secret by name. A Secret that is
     // about to be applied is left out of `referrers`, so it does not keep the cluster's current version from being
     // fetched.
-    const referrers = [...objects, ...objectsToApply.filter(({ kind }) => kind !== 'Secret')]
-    for (const name of missingSecrets(referrers)) objects.push(...(await getSecret(cluster, name, output)))
+    const referrers = [...objects, ...objectsToApply.filter((one) => isAnalysedKind(one) && one.kind !== 'Secret')]
+    const authSecrets = objectsToApply
+      .filter(({ kind }) => kind === 'Secret')
+      .filter(createAuthSecretFilter([...objects, ...objectsToApply]))
+      .map(({ metadata }) => ({ namespace: metadata?.namespace || 'default', name: metadata?.name ?? '' }))
+    const names = new Map(
+      [...missingSecrets(referrers), ...authSecrets].map((one) => [`${one.namespace}/${one.name}`, one]),
+    )
+    for (const name of names.values()) objects.push(...(await getSecret(cluster, name, output)))
     return {
       ...clusterInput(objects),
       namespace,

@@ -21,6 +21,7 @@ import {
   chooseEnvironment,
   configFileName,
   createFileIndex,
+  DownloadError,
   type Environment,
   environmentsOf,
   type FileIndex,
@@ -31,6 +32,7 @@ import {
   type RepositoryConfig,
   UnstableFields,
 } from '@kubewire/manifests/internal'
+import { InputError } from '../exit-code.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
 import {
   allFieldsAsEdits,
@@ -45,6 +47,7 @@ import { findMaskedChanges } from './masked-changes.ts'
 import { isScenarioText, withoutScenarioFiles } from './own-tests.ts'
 import { adviceOnUnreadAdditions, warningOnUnreadAdditions } from './parent-advice.ts'
 import { environmentLoadOptions } from './read-input.ts'
+import { describeSeparatedPolicies } from './separated-environments.ts'
 import { findUncomparedChanges, type SideFiles, type UncomparedChanges } from './unread-changes.ts'
 
 /** A `DiffSide`, which is the directory or git revision OLD or NEW, with the kubewire.yaml that applies to it. */
@@ -95,6 +98,17 @@ export async function readEnvironments(
           }),
         )
       : []
+  const render = (environment: Environment): Input | undefined => {
+    output.showProgress?.(`rendering ${environment.name}`, true)
+    try {
+      return loadEnvironment(environment, environmentLoadOptions(values))
+    } catch (error) {
+      // A chart that was not downloaded may have a policy that no file mentions.
+      if (error instanceof InputError && !(error instanceof DownloadError)) return undefined
+      throw error
+    }
+  }
+  const separatedLines = values.comparesPolicies ? describeSeparatedPolicies(inputPairs, { ...sides[1], render }) : []
   const [oldSettings, newSettings] = settingsDigests(oldSide, newSide)
   const settingsLines = compareDigests(oldSettings, newSettings).mayAffectAccess
   const maskedSources = masked.map(({ sourceName }) => sourceName)
@@ -104,7 +118,13 @@ export async function readEnvironments(
   // `mayAffectAccess` has the lines for the report, and `edits` has the edited fields that they describe.
   const outsideChanges = {
     ...unrendered,
-    mayAffectAccess: [...renderFixLines, ...settingsLines, ...unrendered.mayAffectAccess, ...maskedLines],
+    mayAffectAccess: [
+      ...renderFixLines,
+      ...settingsLines,
+      ...unrendered.mayAffectAccess,
+      ...maskedLines,
+      ...separatedLines,
+    ],
     edits: [...renderFixEdits, ...settingsEdits, ...(unrendered.edits ?? []), ...maskedEdits],
   }
   return { inputPairs, outsideChanges, unstableFields, diffSettings: oldSide.config.settings.diff }

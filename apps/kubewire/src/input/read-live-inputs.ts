@@ -17,9 +17,8 @@ export async function readLiveInputs(
   // Imported on demand, because reading files does not need the API client.
   const { readClusterInput } = await import('./read-cluster.ts')
   const objectsToApply = fileInputs.flatMap(({ objects }) => objects)
-  // `isAnalysedKind` selects the kinds of objects that kubewire analyses.
   const { objects: live, wasAskedFor } = await readClusterInput(values, output, {
-    objectsToApply: objectsToApply.filter(isAnalysedKind),
+    objectsToApply,
     readsWorkloads: true,
   })
   const applied = simulateKubectlApply(live, objectsToApply)

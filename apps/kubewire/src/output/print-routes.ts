@@ -9,16 +9,8 @@
 //
 // MODIFIER is that of an nginx `location`: `=` for an exact path, `~*` for a regex, and none for a prefix.
 
-import {
-  type ConfigNode,
-  type ConfigTree,
-  type HostEntry,
-  type HostRoutes,
-  lookupIn,
-  printConfig,
-  type RoutedConfig,
-  type RouteEntry,
-} from '@kubewire/nginx-gen'
+import { type ConfigNode, type ConfigTree, printConfig, type RoutedConfig } from '@kubewire/nginx-gen'
+import { type HostEntry, type HostRoutes, lookupIn, type RouteEntry } from '@kubewire/nginx-gen/internal'
 
 /**
  * Prints each host with its paths, then the hosts that need their own server block and why, then the nginx

@@ -4,8 +4,15 @@
 // revisions, so it cannot evaluate a change to anything that is not rendered.
 
 import { resolve } from 'node:path'
-import type { Input, Skipped } from '@kubewire/analysis'
-import { listPublications, networkingKindsIn, resolveCluster, titledListLines } from '@kubewire/analysis/internal'
+import type { Input } from '@kubewire/analysis'
+import {
+  findMisplacedServices,
+  needsDownload,
+  networkingKindsIn,
+  resolveCluster,
+  titledListLines,
+} from '@kubewire/analysis/internal'
+import { printRef } from '@kubewire/kube-model'
 import {
   controllerOptionsIn,
   createFileIndex,
@@ -17,6 +24,7 @@ import {
   type RepositoryConfig,
   type UnreadFile,
 } from '@kubewire/manifests/internal'
+import type { DownloadPlan } from './plan-downloads.ts'
 
 /**
  * Returns messages about what `kubewire diff` will be unable to compare (files in no environment, templates without
@@ -64,16 +72,17 @@ function adviceOnTemplates(templates: readonly Template[]): readonly string[] {
   ]
 }
 
-/** Counts the remote charts and kustomize bases that were not downloaded, and says how `diff` can compare them. */
-export function adviceOnDownloads(inputs: readonly Input[]): readonly string[] {
-  // A remote base or dependency has the reason `remote`. A release of a remote chart has values below `chart`.
-  const isRemote = ({ reason, values = {} }: Skipped): boolean =>
-    reason === 'remote' || Object.keys(values).some((path) => /^chart\.chart$|\bchart\.spec\.version$/.test(path))
-  const unread = inputs.flatMap(({ skipped = [] }) => skipped).filter(isRemote)
+/** Counts the remote charts and kustomize bases that were not downloaded, and says how to check them. */
+export function adviceOnDownloads(inputs: readonly Input[], downloads: DownloadPlan): readonly string[] {
+  const unread = inputs.flatMap(({ skipped = [] }) => skipped).filter(needsDownload)
   const count = new Set(unread.map(({ name, id = name }) => id)).size
-  if (count === 0) return []
+  if (count === 0 || (downloads.diff && downloads.test)) return []
+  if (downloads.diff)
+    return [
+      `remote charts and bases that the tests do not cover: ${count}. Add --allow-downloads to kubewire test in the workflow, and run kubewire init --accept TARGET_BRANCH`,
+    ]
   return [
-    `some charts are remote, or bases of kustomizations, and stay unread: ${count}. diff fails on each new version or value of one. Either run kubewire init --ci --allow-downloads, so that the workflow compares what they render, or enable the lines about versions under harmlessValues, such as chart.version, which trust them`,
+    `some charts are remote, or bases of kustomizations, and stay unread: ${count}. Run kubewire init --ci --allow-downloads, so that the workflow tests and compares what they render. Otherwise their routes get no tests, and diff fails on each new version or value of one, unless you enable the lines about versions under harmlessValues, such as chart.version, which trust them`,
   ]
 }
 
@@ -116,19 +125,12 @@ export function adviceOnVariables({ name }: Environment, { unresolvedVariables =
 /** Suggests the setting `namespace` if a rule misses its Service only because one of the two names no namespace. */
 export function adviceOnNamespace(environment: Environment, input: Input): readonly string[] {
   if (environment.namespace !== undefined) return []
-  const { services } = input.snapshot
-  const missing = listPublications(input)
-    .map(({ service }) => service)
-    .filter(({ name, namespace }) => services.get(name, namespace) === undefined)
-  const mismatches = missing.flatMap(({ name, namespace }) =>
-    [...services]
-      .filter(({ metadata }) => metadata?.name === name && [namespace, metadata.namespace].includes('default'))
-      .map(({ metadata }) => ({ name, wanted: namespace, found: metadata?.namespace })),
-  )
-  return mismatches.slice(0, 1).map(({ name, wanted, found }) => {
-    const namespace = wanted === 'default' ? found : wanted
-    return `environment ${environment.name} routes to Service ${wanted}/${name}, but has ${found}/${name}; if you deploy it with --namespace, add this to it in kubewire.yaml: namespace: ${namespace}`
-  })
+  return findMisplacedServices(input)
+    .slice(0, 1)
+    .map(
+      ({ wanted, found, namespace }) =>
+        `environment ${environment.name} routes to ${printRef(wanted)}, but has ${printRef(found)}; if you deploy it with --namespace, add this to it in kubewire.yaml: namespace: ${namespace}`,
+    )
 }
 
 /** Returns the other environments that a Flux ArtifactGenerator deploys to the cluster of this one. */

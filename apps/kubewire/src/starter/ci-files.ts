@@ -6,6 +6,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { isDirectory, type RepositoryConfig, readFileText } from '@kubewire/manifests/internal'
 import { isCopyOf, readBundleFiles } from './copy-bundle.ts'
+import { type DownloadPlan, downloadsForTests } from './plan-downloads.ts'
 import {
   type PlannedScenarioFile,
   passesLint,
@@ -15,10 +16,10 @@ import {
 } from './plan-tests.ts'
 import {
   describeOutdatedSteps,
-  diffAllowsDownloads,
   printWorkflow,
   vendoredKubewirePath,
-  workflowPath,
+  type WorkflowSteps,
+  workflowPathOf,
 } from './workflow.ts'
 
 /** A file or directory that `init` writes, unless it already exists. */
@@ -33,26 +34,26 @@ export interface StarterFile {
 /**
  * Returns the files to write, and notes for the user. The copy of kubewire is included only if the workflow runs it.
  *
- * @param renderedEnvironments - each environment (set of manifests) of kubewire.yaml, with its objects unless rendering
- * failed
+ * @param renderedEnvironments - each environment (set of manifests) of kubewire.yaml as the tests see it, with its
+ * objects unless rendering failed
+ * @param renderOffline - returns the same environments without downloads
  * @param gitPackage - the Git URL from `--install-from`. With it, a new workflow installs kubewire instead of running
  * the copy.
  */
 export async function planCiFiles(
   config: RepositoryConfig,
   renderedEnvironments: readonly RenderedEnvironment[],
+  renderOffline: () => readonly RenderedEnvironment[],
   gitPackage: string | undefined,
-  allowsDownloads: boolean,
+  downloads: DownloadPlan,
 ): Promise<{ readonly files: readonly StarterFile[]; readonly notes: readonly string[] }> {
-  const { files: planned, notes } = await planTests(config, renderedEnvironments)
+  const { files: planned, notes } = await planTests(config, renderedEnvironments, downloads)
   const tests = planned.flatMap(toStarterFiles)
-  // `lint` downloads nothing, so it would fail for an environment that only `diff` can render.
-  const linted = renderedEnvironments.filter(({ needsDownloads }) => !(needsDownloads && allowsDownloads))
+  const lintsDownloads = downloadsForTests(downloads) && passesLint(config, renderedEnvironments, true)
   const steps = {
-    hasLint: linted.length > 0 && passesLint(config, linted),
-    ...(linted.length < renderedEnvironments.length && { lintedNames: linted.map((one) => one.environment.name) }),
+    ...(lintsDownloads ? { hasLint: true } : planOfflineLint(config, renderOffline(), downloads)),
     hasTests: tests.length > 0 || hasTests(config),
-    allowsDownloads,
+    downloads: { lint: lintsDownloads, test: downloads.test || downloads.isRequested, diff: downloads.diff },
   }
   const path = workflowPathOf(config)
   const existingWorkflow = existsSync(path) ? readFileText(path) : undefined
@@ -71,20 +72,29 @@ export async function planCiFiles(
   }
   const lintFailsNote = 'kubewire lint fails today, so the workflow does not run it; add that step once it passes'
   const runsVendoredKubewire = (existingWorkflow ?? content).includes(`${vendoredKubewirePath}/main.js`)
-  const omitsLint = existingWorkflow === undefined && !steps.hasLint
+  const lintOfflineNote = 'kubewire lint --allow-downloads fails today, so the workflow runs lint without that flag'
+  const lintNotes = steps.hasLint
+    ? downloads.isRequested && !lintsDownloads
+      ? [lintOfflineNote]
+      : []
+    : [lintFailsNote]
   return {
     files: [...tests, workflow, ...(runsVendoredKubewire ? [planKubewireCopy(config)] : [])],
-    notes: omitsLint ? [...notes, lintFailsNote] : notes,
+    notes: existingWorkflow === undefined ? [...notes, ...lintNotes] : notes,
   }
 }
 
-/** Returns the workflow's path, relative to the current directory. */
-export const workflowPathOf = ({ root }: RepositoryConfig): string => relative('.', join(root, workflowPath))
-
-/** Reports whether the repository has a workflow whose `kubewire diff` downloads remote charts and bases. */
-export function workflowAllowsDownloads(config: RepositoryConfig): boolean {
-  const path = workflowPathOf(config)
-  return existsSync(path) && diffAllowsDownloads(readFileText(path))
+/** Plans a `lint` that downloads nothing. It would fail for an environment that renders only with downloads. */
+function planOfflineLint(
+  config: RepositoryConfig,
+  environments: readonly RenderedEnvironment[],
+  downloads: DownloadPlan,
+): Pick<WorkflowSteps, 'hasLint' | 'lintedNames'> {
+  const linted = environments.filter(({ needsDownloads }) => !(needsDownloads && downloads.diff))
+  return {
+    hasLint: linted.length > 0 && passesLint(config, linted),
+    ...(linted.length < environments.length && { lintedNames: linted.map((one) => one.environment.name) }),
+  }
 }
 
 /** Reports whether the directory of the generated tests contains a YAML file. */

@@ -4,8 +4,13 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Input, lint } from '@kubewire/analysis'
-import { generateCurrentAssertions, isFailingProblem, isUnreadableInput } from '@kubewire/analysis/internal'
+import { type Input, lint, type RuleFinding } from '@kubewire/analysis'
+import {
+  generateCurrentAssertions,
+  isFailingProblem,
+  isUnreadableInput,
+  needsDownload,
+} from '@kubewire/analysis/internal'
 import {
   controllerOptionsIn,
   type Environment,
@@ -14,7 +19,9 @@ import {
   readFileText,
   severities,
 } from '@kubewire/manifests/internal'
+import { matchBaseline } from '../input/baseline.ts'
 import { type GeneratedAssertions, type UpdatedTests, updateTests } from './generated-tests.ts'
+import type { DownloadPlan } from './plan-downloads.ts'
 
 /** An environment of kubewire.yaml. `input` is absent if it failed to render. */
 export interface RenderedEnvironment {
@@ -49,6 +56,7 @@ const isReadable = (input: Input | undefined): input is Input =>
 export async function planTests(
   config: RepositoryConfig,
   renderedEnvironments: readonly RenderedEnvironment[],
+  downloads: DownloadPlan,
 ): Promise<{ readonly files: readonly PlannedScenarioFile[]; readonly notes: readonly string[] }> {
   const directory = testsDirectory(config)
   const plan = (file: string, name: string, assertions: GeneratedAssertions): PlannedScenarioFile => {
@@ -62,8 +70,15 @@ export async function planTests(
   const notes: string[] = []
   for (const { environment, input, needsDownloads } of renderedEnvironments) {
     const { name } = environment
+    // The workflow's tests see more than this run has rendered, so an update would drop true assertions.
+    if (downloads.test && (needsDownloads || input?.skipped?.some(needsDownload))) {
+      notes.push(`the tests of ${name} are left as they are, since generating them needs --allow-downloads`)
+      continue
+    }
     if (needsDownloads) {
-      notes.push(`environment ${name} gets no tests, since they do not download the dependencies of its chart`)
+      notes.push(
+        `environment ${name} gets no tests until the workflow runs kubewire test with --allow-downloads, which fetches the dependencies of its chart`,
+      )
       continue
     }
     if (!isReadable(input)) {
@@ -91,20 +106,31 @@ export async function planTests(
 /**
  * Reports whether `kubewire lint` would pass in every environment, with the `lint` settings of kubewire.yaml. If a
  * baseline (a file of known findings) is configured, all findings are assumed to be in it. Invalid input still fails.
+ *
+ * @param isDownloaded - whether remote charts were rendered. The baseline may predate that, so it is then checked.
  */
 export function passesLint(
-  { settings }: RepositoryConfig,
+  { settings, directory }: RepositoryConfig,
   renderedEnvironments: readonly RenderedEnvironment[],
+  isDownloaded = false,
 ): boolean {
   const { failOn = 'warning', skip = [], baseline } = settings.lint ?? {}
   // `severities` starts with the most severe, so the slice is `failOn` and everything more severe.
-  const failingSeverities: readonly string[] = baseline ? [] : severities.slice(0, severities.indexOf(failOn) + 1)
+  const failingSeverities: readonly string[] = severities.slice(0, severities.indexOf(failOn) + 1)
+  const areKnown = (findings: readonly RuleFinding[]): boolean => {
+    if (!baseline || findings.length === 0) return findings.length === 0
+    const file = join(directory, baseline)
+    return (
+      !isDownloaded ||
+      (existsSync(file) && matchBaseline(file, findings, () => true).baselined.size === findings.length)
+    )
+  }
   return renderedEnvironments.every(({ environment, input }) => {
     if (!isReadable(input)) return false
     const { findings, problems } = lint(input, { ...analysisOptionsOf(environment), skip })
+    const failing = findings.filter(({ suppression, severity }) => !suppression && failingSeverities.includes(severity))
     return (
-      !problems.some(isFailingProblem) &&
-      !findings.some((finding) => !finding.suppression && failingSeverities.includes(finding.severity))
+      !problems.some(isFailingProblem) && areKnown(failing.map((one) => ({ ...one, environment: environment.name })))
     )
   })
 }
@@ -113,6 +139,7 @@ function analysisOptionsOf(environment: Environment): Parameters<typeof generate
   return {
     isComplete: environment.complete ?? false,
     private: environment.private,
+    reviewed: environment.reviewed,
     ingress: controllerOptionsIn(environment),
   }
 }

@@ -68,6 +68,9 @@ const snippetComment = `  # Assumed, because an Ingress has a snippet and the co
   # Remove this if your controller rejects snippets, or once its ConfigMap is among the sources.
 `
 
+const namespaceComment =
+  '  # Assumed, because a route finds its Service only if they are deployed with this --namespace.\n'
+
 /** Returns the text of the file. `brokenEnvironments`, whose sources fail to render, are commented out. */
 export function printStarterConfig(
   environments: readonly Environment[],
@@ -86,8 +89,10 @@ export function printStarterConfig(
 
 function printEnvironments(environments: readonly Environment[], prefix: string): string {
   // `snippetComment` goes above each `controller:` key, and `prefix` before each non-empty line.
-  const texts = environments.map(({ name, sources, controller }) =>
-    stringify({ [name]: { sources, controller } }, { lineWidth: 0 }).replace(/^(?= {2}controller:$)/m, snippetComment),
+  const texts = environments.map(({ name, namespace, sources, controller }) =>
+    stringify({ [name]: { namespace, sources, controller } }, { lineWidth: 0 })
+      .replace(/^(?= {2}namespace: )/m, namespaceComment)
+      .replace(/^(?= {2}controller:$)/m, snippetComment),
   )
   return texts.join('').replaceAll(/^(?=.)/gm, prefix)
 }

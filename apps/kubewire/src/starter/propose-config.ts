@@ -4,8 +4,9 @@
 
 import { resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { titledListLines } from '@kubewire/analysis/internal'
+import { findMisplacedServices, titledListLines } from '@kubewire/analysis/internal'
 import {
+  DownloadError,
   type Environment,
   environmentsOf,
   findChartWithoutDependencies,
@@ -36,13 +37,13 @@ import type { RenderedEnvironment } from './plan-tests.ts'
 export type RenderEnvironment = (environment: Environment) => Input
 
 /** Returns a function that renders an environment. Environments that differ only in name are rendered once. */
-export function createCachedRenderer(output: Output): RenderEnvironment {
+export function createCachedRenderer(output: Output, allowsDownloads: boolean): RenderEnvironment {
   const inputs = new Map<string, Input>()
   return (environment) => {
     const { name: _name, config, ...declared } = environment
     const key = JSON.stringify([declared, config.settings.exclude])
     output.showProgress?.(`rendering ${declared.sources.map(pathOfSource).join(', ')}`, true)
-    const input = inputs.get(key) ?? loadEnvironment(environment)
+    const input = inputs.get(key) ?? loadEnvironment(environment, { allowsDownloads })
     inputs.set(key, input)
     return input
   }
@@ -50,9 +51,17 @@ export function createCachedRenderer(output: Output): RenderEnvironment {
 
 /**
  * Proposes a configuration for the directory. An environment whose Ingresses use snippet annotations also gets the
- * controller settings that allow them. The proposal keeps the `exclude` of an existing kubewire.yaml.
+ * controller settings that allow them, and one whose rules miss their Services gets the namespace that joins them. The
+ * proposal keeps the `exclude` of an existing kubewire.yaml.
+ *
+ * @param render - renders the candidates while sources are grouped
+ * @param renderChosen - renders the proposed environments, to find their settings
  */
-export function proposeConfig(directory: string, render: RenderEnvironment): RepositoryConfig {
+export function proposeConfig(
+  directory: string,
+  render: RenderEnvironment,
+  renderChosen: RenderEnvironment = render,
+): RepositoryConfig {
   const exclude = readDeclaredExclusions(directory)
   const configOf = (environments: ProjectSettings['environments']): RepositoryConfig => ({
     directory,
@@ -62,8 +71,12 @@ export function proposeConfig(directory: string, render: RenderEnvironment): Rep
   const proposed = environmentsOf(configOf(proposeEnvironments(directory, render, exclude)))
   const entries = joinArtifactEnvironments(proposed, render).map((environment) => {
     const { name, sources } = environment
-    const needsSettings = lacksSnippetSettings(tryRendering(environment, render))
-    return [name, { sources, ...(needsSettings && { controller: { config: allowSnippetsConfigMapData } }) }] as const
+    const rendered = tryRendering(environment, renderChosen)
+    const [namespace, ...others] = new Set(
+      rendered.input && findMisplacedServices(rendered.input).map((one) => one.namespace),
+    )
+    const controller = lacksSnippetSettings(rendered) && { controller: { config: allowSnippetsConfigMapData } }
+    return [name, { ...(namespace && others.length === 0 && { namespace }), sources, ...controller }] as const
   })
   return configOf(Object.fromEntries(entries))
 }
@@ -171,6 +184,8 @@ export function describeEnvironmentsToJoin(
 /**
  * Renders an environment, and returns it with `lines` to show to the user. If rendering fails with an `InputError`, the
  * result has no `input`, and `lines` gives the error.
+ *
+ * @throws DownloadError
  */
 export function tryRendering(
   environment: Environment,
@@ -191,7 +206,7 @@ export function tryRendering(
     )
     return { environment, input, lines: [line, ...advice] }
   } catch (error) {
-    if (error instanceof InputError)
+    if (error instanceof InputError && !(error instanceof DownloadError))
       return {
         environment,
         needsDownloads,

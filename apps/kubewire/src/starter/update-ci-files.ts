@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type RepositoryConfig, readFileText } from '@kubewire/manifests/internal'
 import { guardWrite, writeTextFile } from '../output/write-file.ts'
-import { hasTests, workflowPathOf } from './ci-files.ts'
+import { hasTests } from './ci-files.ts'
 import { isOtherBuild } from './copy-bundle.ts'
 import type { PlannedScenarioFile } from './plan-tests.ts'
-import { describeOutdatedSteps, vendoredKubewirePath } from './workflow.ts'
+import { describeOutdatedSteps, vendoredKubewirePath, workflowPathOf } from './workflow.ts'
 
 /**
  * Writes or removes one generated test file, and returns the messages for the user. `updated` is the file's new

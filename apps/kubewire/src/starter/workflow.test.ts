@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { describeOutdatedSteps, diffAllowsDownloads, parseInstallSource, printWorkflow } from './workflow.ts'
+import { describeOutdatedSteps, parseInstallSource, printWorkflow, stepAllowsDownloads } from './workflow.ts'
 
 const commit = 'a'.repeat(40)
 const config = { root: '/repo', directory: '/repo/deploy', settings: { environments: {} } }
@@ -54,12 +54,16 @@ it.each([
   )
 })
 
-it('passes --allow-downloads to diff only, and names a kept workflow that lacks it', () => {
-  const downloading = { ...steps, allowsDownloads: true }
+it('passes --allow-downloads to each command that downloads, and names a kept workflow that lacks it', () => {
+  const downloading = { ...steps, downloads: { test: true, diff: true } }
   const text = printWorkflow(config, downloading, undefined)
-  expect(text.match(/.*--allow-downloads/g)).toEqual([expect.stringContaining('main.js diff ')])
+  expect(text.match(/.*--allow-downloads/g)).toEqual([
+    expect.stringContaining('main.js test '),
+    expect.stringContaining('main.js diff '),
+  ])
   expect(describeOutdatedSteps(text, config, downloading, undefined)).toEqual([])
   expect(describeOutdatedSteps(printWorkflow(config, steps, undefined), config, downloading, undefined)).toEqual([
+    'it does not run kubewire test with --allow-downloads',
     'it does not run kubewire diff with --allow-downloads',
   ])
 })
@@ -71,6 +75,7 @@ it.each([
   ['- run: >\n    kubewire diff a b\n    --allow-downloads', true],
   ['- run: kubewire diff a b --allow-downloads=false', false],
   ['- run: kubewire diff a b # --allow-downloads', false],
-  ['# - run: kubewire diff a b --allow-downloads', false],
+  ['# - run: kubewire diff a b --allow-downloads', undefined],
+  ['- run: kubewire diff a b && kubewire test --allow-downloads', false],
   ['- run: kubewire diff a b\n- run: kubewire lint --allow-downloads', false],
-])('in %j, diff downloads: %s', (text, allows) => expect(diffAllowsDownloads(text)).toBe(allows))
+])('in %j, diff downloads: %s', (text, allows) => expect(stepAllowsDownloads(text, 'diff')).toBe(allows))

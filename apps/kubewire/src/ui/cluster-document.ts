@@ -16,7 +16,9 @@ export interface ClusterDocument {
   /** Whether the user declares the files to be the whole cluster. */
   readonly isComplete?: boolean
   /** The classes, Gateways and Services that the user declares to be private. */
-  readonly private?: readonly string[]
+  readonly private?: readonly string[] | undefined
+  /** The keys and objects that the user declares to let nobody in. */
+  readonly reviewed?: readonly string[] | undefined
   /** Increases whenever the input changes. */
   readonly generation: number
   /** The objects of the kinds that the DNS, proxy and ingress libraries read. */

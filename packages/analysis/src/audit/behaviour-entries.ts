@@ -4,8 +4,8 @@
 // `elsewhere` is its Gateway API equivalent, if any. `model` is the controller's translation of the Ingresses.
 
 import { type ClusterSnapshot, type Ingress, type Problem, printRef } from '@kubewire/kube-model'
-import { type Model, renderRouted } from '@kubewire/nginx-gen'
-import { decideHostOwnership, readHostClaimants, readRecordedOwners } from '@kubewire/nginx-gen/internal'
+import type { Model } from '@kubewire/nginx-gen'
+import { decideHostOwnership, readHostClaimants, readRecordedOwners, renderRouted } from '@kubewire/nginx-gen/internal'
 import type { AuditEntry } from './audit-entry.ts'
 import { implicitBehaviours } from './behaviours.ts'
 

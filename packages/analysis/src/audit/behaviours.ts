@@ -3,8 +3,8 @@
 // Source: ingress-nginx 1.15 defaults, controller and template.
 
 import { type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
-import { listHostClaims } from '@kubewire/nginx-gen/internal'
+import type { Location, Model, Server } from '@kubewire/nginx-gen'
+import { catchAllHost, listHostClaims } from '@kubewire/nginx-gen/internal'
 
 /** A behaviour that ingress-nginx applies by default, and that is therefore not visible in the manifests. */
 export interface ImplicitBehaviour {

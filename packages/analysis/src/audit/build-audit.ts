@@ -10,8 +10,8 @@ import {
   sortedEntries,
   sortedObjects,
 } from '@kubewire/kube-model'
-import { annotations, predictSnippetFaults, settings, type Translation } from '@kubewire/nginx-gen'
-import { coreRulesDifferenceFor, gatewayEquivalentOf } from '@kubewire/nginx-gen/internal'
+import { annotations, predictSnippetFaults, type Translation } from '@kubewire/nginx-gen'
+import { coreRulesDifferenceFor, gatewayEquivalentOf, settings } from '@kubewire/nginx-gen/internal'
 import { annotationPath, annotationPrefix } from '../lint/ingress-annotations.ts'
 import type { AuditEntry, SupportStatus } from './audit-entry.ts'
 import { implicitEntries, invalidFieldEntry, ownershipEntries, serverBlockEntries } from './behaviour-entries.ts'

@@ -3,7 +3,7 @@
 
 import type { PluginDefinition } from '@kubewire/dns-core'
 import type { CorefileSurroundings } from '@kubewire/dns-core/corefile'
-import { type ServerPlans, serverPlans } from '@kubewire/dns-core/corefile'
+import { printCorefileProblem, type ServerPlans, serverPlans } from '@kubewire/dns-core/corefile'
 import { mountedImports } from '@kubewire/dns-core/internal'
 import {
   type ClusterSnapshot,
@@ -94,7 +94,7 @@ export function planCorefile({ text, fileName, plugins, files = {} }: MountedCor
   const plans = { ...serverPlans(text, { fileName, root: '', defaultPort: 53, surroundings, plugins }), missingInputs }
   const errors = plans.problems.filter(({ severity }) => severity === 'error')
   if (errors.length === 0) return plans
-  const messages = errors.map(({ message }) => message)
+  const messages = errors.map((one) => `${one.position ? '' : `${fileName}: `}${printCorefileProblem(one)}`)
   if (plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin'))
     messages.push('if it is a plugin of your own, the dns commands load its file with --extension')
   if (/\r(?!\n)/.test(text)) messages.push('its lines end with CR alone, which CoreDNS does not take as a line break')
@@ -108,7 +108,7 @@ export function planCorefile({ text, fileName, plugins, files = {} }: MountedCor
       object.kind === 'plugin' ? linesOfPlugin(lines, object.name) : lines.filter((one) => !one.includes('"'))
     return suspects.some((one) => unsupportedSyntax.test(one))
   }
-  return { ...plans, failure: `${fileName}: ${messages.join('; ')}`, isInvalid: !errors.every(isUnsupported) }
+  return { ...plans, failure: messages.join('; '), isInvalid: !errors.every(isUnsupported) }
 }
 
 /** Returns the lines of a plugin's directives, with those of their blocks. */
@@ -171,7 +171,7 @@ export function createParserEnvironment(
 }
 
 // Based on the Corefile that kubeadm installs. `forward` never sends a query, because the analysis has no network.
-const kubeadmCorefile = `.:53 {
+export const kubeadmCorefile: string = `.:53 {
     errors
     kubernetes cluster.local in-addr.arpa ip6.arpa {
         pods insecure

@@ -3,7 +3,6 @@
 
 import {
   createDnsServer,
-  createZoneIndex,
   type DnsServer,
   type ListedZone,
   type Listener,
@@ -11,7 +10,7 @@ import {
   type WatchRequest,
   type ZoneIndex,
 } from '@kubewire/dns-core'
-import { offlinePorts } from '@kubewire/dns-core/internal'
+import { createZoneIndex, offlinePorts } from '@kubewire/dns-core/internal'
 import { type ClusterSnapshot, type Problem, refOf, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { memoizeByIdentity, memoizeByIdentityAndInput } from '@kubewire/kube-model/internal'
 import { ArgumentError, InputError } from '../errors.ts'

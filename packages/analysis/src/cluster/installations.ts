@@ -4,8 +4,13 @@
 import { deepEqual, type Ingress, type IngressClass, refOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { defaultControllerOptions } from '@kubewire/nginx-gen'
-import { type AddressRules, addressRulesOf, configMapNamed, ownClass } from '@kubewire/nginx-gen/internal'
+import {
+  type AddressRules,
+  addressRulesOf,
+  configMapNamed,
+  defaultControllerOptions,
+  ownClass,
+} from '@kubewire/nginx-gen/internal'
 import { printObjectRef } from '../input/environments.ts'
 import { type IngressOptions, optionsOfControllerFlags, translateInput } from '../input/ingress-input.ts'
 import type { Input, InternalInput, UnrenderedController } from '../input/input.ts'

@@ -1,7 +1,8 @@
 // Finds the canary Ingresses that ingress-nginx and ingress-ts (Kubewire's ingress controller) treat differently.
 // A result's `witness` is the example that the report shows.
 
-import { backendsByName, type Model } from '@kubewire/nginx-gen'
+import type { Model } from '@kubewire/nginx-gen'
+import { backendsByName } from '@kubewire/nginx-gen/internal'
 import type { SampleResult } from './comparison.ts'
 import { improvementsLink } from './ingress-compare-context.ts'
 

@@ -11,9 +11,8 @@ import {
   renderConfig,
   type SimulatedRequest,
   type SourceNode,
-  sourceTree,
 } from '@kubewire/nginx-gen'
-import { configMapNamed, controllerConfigMaps, effectiveDirectives } from '@kubewire/nginx-gen/internal'
+import { configMapNamed, controllerConfigMaps, effectiveDirectives, sourceTree } from '@kubewire/nginx-gen/internal'
 import { findIngressVersionChanges } from '../audit/ingress-changes.ts'
 import type { InferredController } from '../cluster/controllers.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'

@@ -1,4 +1,5 @@
-import { buildNftTable, buildRuleset, listNftTable, printSave } from '@kubewire/iptables-gen'
+import { buildNftTable, buildRuleset, printSave } from '@kubewire/iptables-gen'
+import { listNftTable } from '@kubewire/iptables-gen/internal'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { nftOptionsOf } from '../input/nft-input.ts'

@@ -1,7 +1,8 @@
 // Implements `kubewire proxy compare`. It simulates sample packets against the iptables or nftables rules saved from a
 // node (`running`) and the rules that Kubewire generates from the same objects (`kubewire`).
 
-import { buildNftTable, buildRuleset, isNftRuleset, type Machine } from '@kubewire/iptables-gen'
+import { buildNftTable, buildRuleset, type Machine } from '@kubewire/iptables-gen'
+import { isNftRuleset } from '@kubewire/iptables-gen/internal'
 import { type IpFamily, type Node, printRef, refOf } from '@kubewire/kube-model'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'

@@ -7,16 +7,8 @@
 // any, as nginx inherits them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import {
-  defaultBackendName,
-  type LuaPort,
-  printOutcome,
-  type SimulatedRequest,
-  type SourceNode,
-  simulateSource,
-  type Trace,
-} from '@kubewire/nginx-gen'
-import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
+import { type LuaPort, printOutcome, type SimulatedRequest, type SourceNode, type Trace } from '@kubewire/nginx-gen'
+import { defaultBackendName, effectiveDirectives, httpDirectives, simulateSource } from '@kubewire/nginx-gen/internal'
 import type { AccessPath } from '../diff/evaluate/access-path.ts'
 import { type AccessAnswer, notFoundAnswer } from '../diff/evaluate/answer.ts'
 import { answerWithoutBackend } from '../diff/evaluate/answer-without-backend.ts'

@@ -2,7 +2,8 @@
 // The simulator cannot execute Lua, so the code is replaced with nginx directives, or with calls that the simulator
 // recognizes by name.
 
-import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
+import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode } from '@kubewire/nginx-gen'
+import { sourceTree } from '@kubewire/nginx-gen/internal'
 
 /** The Lua call that ingress-nginx puts in its locations. It identifies the file as ingress-nginx's. */
 export const controllerRewriteCall = 'lua_ingress.rewrite('

@@ -1,7 +1,8 @@
 // Derives the sample queries of `kubewire dns compare` from the names that appear in a Corefile and its hosts files.
 
-import { rrType, typeName } from '@kubewire/dns-core'
+import { rrType } from '@kubewire/dns-core'
 import type { Directive } from '@kubewire/dns-core/corefile'
+import { typeName } from '@kubewire/dns-core/internal'
 import { parseIp } from '@kubewire/kube-model'
 import type { MountedFiles } from '../cluster/corefile.ts'
 import { regexExample } from '../layers/regex-example.ts'

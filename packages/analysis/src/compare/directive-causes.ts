@@ -1,7 +1,7 @@
 // Explains why an nginx directive differs between a running ingress-nginx and ingress-ts (Kubewire's ingress
 // controller), for `kubewire ingress compare`. A result's `witness` is the example that the report shows.
 
-import { settings } from '@kubewire/nginx-gen'
+import { settings } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../cluster/controllers.ts'
 import { attributeToVersionChanges, type ComparedSample, type SampleResult } from './comparison.ts'
 import type { ConfigSimulationResult } from './config-simulator.ts'

@@ -1,8 +1,8 @@
 // Adapts an iptables ruleset for `kubewire proxy compare`, which lists its Service destinations and simulates packets
 // in it.
 
-import { chainNames, isProxyChain, type Rule, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
-import { exactDestinationOf } from '@kubewire/iptables-gen/internal'
+import { type Rule, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
+import { chainNames, exactDestinationOf, isProxyChain } from '@kubewire/iptables-gen/internal'
 import { distributionOf } from './packet-outcomes.ts'
 import type { ComparedRuleset } from './proxy-sides.ts'
 

@@ -1,7 +1,8 @@
 // Adapts an nftables table for `kubewire proxy compare`, which lists its Service destinations and simulates packets in
 // it.
 
-import { simulateNftPacket, type TraceableTable } from '@kubewire/iptables-gen'
+import type { TraceableTable } from '@kubewire/iptables-gen'
+import { simulateNftPacket } from '@kubewire/iptables-gen/internal'
 import { distributionOf } from './packet-outcomes.ts'
 import type { ComparedRuleset, SourceRange } from './proxy-sides.ts'
 

@@ -1,7 +1,8 @@
 // Prints DNS replies and records in a normalized form, so that `kubewire dns compare` can compare two servers by
 // comparing text.
 
-import { type DnsRecord, printRecord, type Reply, rcodeName } from '@kubewire/dns-core'
+import type { DnsRecord, Reply } from '@kubewire/dns-core'
+import { printRecord, rcodeName } from '@kubewire/dns-core/internal'
 
 export function printRcode(reply: Reply): string {
   return rcodeName(reply.rcode)

@@ -2,8 +2,8 @@
 // against that file and against Kubewire's configuration. This module parses the file and infers the version.
 
 import { printProblem } from '@kubewire/kube-model'
-import { parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
-import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
+import { parseConfig, type SourceNode } from '@kubewire/nginx-gen'
+import { effectiveDirectives, httpDirectives, sourceTree } from '@kubewire/nginx-gen/internal'
 import { InputError } from '../errors.ts'
 import type { DumpFile } from './comparison.ts'
 import { controllerRewriteCall, withSimulatableLua } from './controller-lua.ts'

@@ -1,7 +1,8 @@
 // Parses the iptables or nftables rules saved from a node, for the command `kubewire proxy compare`. Incomplete input
 // is rejected, because the missing rules would be reported as differences.
 
-import { chainNames, isNftRuleset, parseNftRuleset } from '@kubewire/iptables-gen'
+import { parseNftRuleset } from '@kubewire/iptables-gen'
+import { chainNames, isNftRuleset } from '@kubewire/iptables-gen/internal'
 import { type IpFamily, printProblem } from '@kubewire/kube-model'
 import { InputError } from '../errors.ts'
 import { readInstalledRules } from '../input/installed-rules.ts'

@@ -1,8 +1,8 @@
 // A sample query of `kubewire dns compare`, which sends it to a running CoreDNS and to Kubewire and compares the
 // answers. Also has the helpers for building its name.
 
-import { typeName } from '@kubewire/dns-core'
 import { parseZones } from '@kubewire/dns-core/corefile'
+import { typeName } from '@kubewire/dns-core/internal'
 import { parseIp } from '@kubewire/kube-model'
 
 /** One sample query. */

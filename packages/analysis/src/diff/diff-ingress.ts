@@ -2,7 +2,7 @@
 // two revisions of a repository's manifests. It simulates sample requests, and compares the controller's models: the
 // nginx servers and backends that it derives from the objects.
 
-import { keyOf } from '@kubewire/kube-model'
+import { type KubeObject, keyOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { InferredController } from '../cluster/controllers.ts'
 import { resolveCluster } from '../cluster/resolve-cluster.ts'
 import { printCountAndNames } from '../input/describe-skipped.ts'
@@ -18,6 +18,7 @@ import { effectsOutsideModel } from './fields/foreign-effects.ts'
 import { diffGateways } from './fields/gateway-effects.ts'
 import { ingressChanges } from './fields/ingress-effects.ts'
 import { diffEffects } from './report/effect.ts'
+import { touchedObjects } from './uncompared/touched-input.ts'
 
 /**
  * Returns the routes, backends, certificates and settings that differ between two inputs. Unless `ingressClass` is
@@ -80,19 +81,32 @@ export function buildIngressDiff(
   const allChanges = [...routeChanges, ...changes.filter(({ subject }) => !gatewayDiff?.movedHostSubjects.has(subject))]
   const notCompared = [
     ...(gatewayDiff?.notCompared ?? []),
-    ...ingressesNotCompared(oldController, newController, options),
+    ...ingressesNotCompared(oldController, newController, options, touchedObjects(inputs)),
   ]
   return buildDiffResult(inputs, allChanges, notCompared)
 }
 
-/** Returns the `notCompared` lines for Ingresses of other classes, and for a missing controller ConfigMap. */
+export const missingConfigMapLine = "the controller's ConfigMap, which was not found (see --configmap)"
+
+/** Returns the `notCompared` lines for touched Ingresses of other classes, and for a missing controller ConfigMap. */
 function ingressesNotCompared(
   before: InferredController,
   after: InferredController,
   options: IngressOptions,
+  touched: readonly KubeObject[],
 ): readonly string[] {
   const lines: string[] = []
-  const otherClassIngresses = [...before.ignoredIngresses, ...after.ignoredIngresses].map(keyOf)
+  const touchedIngresses = new Set(
+    touched
+      .filter(({ kind }) => kind === 'Ingress')
+      .map(withDefaultNamespace)
+      .map(keyOf),
+  )
+  const ignoredBySide = [before, after].map(({ ignoredIngresses }) => new Set(ignoredIngresses.map(keyOf)))
+  // An edit of an IngressClass can give an unchanged Ingress to another controller.
+  const otherClassIngresses = ignoredBySide
+    .flatMap((keys) => [...keys])
+    .filter((key) => touchedIngresses.has(key) || !ignoredBySide.every((keys) => keys.has(key)))
   // Without `ingressClass`, the fields of these Ingresses are compared, so the line mentions only their behaviour.
   const prefix = options.ingressClass === undefined ? 'the behaviour of ' : ''
   if (otherClassIngresses.length > 0)
@@ -103,7 +117,6 @@ function ingressesNotCompared(
     [...snapshot.configMaps].some((one) => keyOf(one) === translation.value.options.configMap),
   )
   const expectsConfigMap = options.configMap !== undefined || after.snapshot.configMaps.size > 0
-  if (expectsConfigMap && !hasControllerConfigMap)
-    lines.push("the controller's ConfigMap, which was not found (see --configmap)")
+  if (expectsConfigMap && !hasControllerConfigMap) lines.push(missingConfigMapLine)
   return lines
 }

@@ -4,15 +4,17 @@
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { describeSkipped, printCountAndNames } from '../input/describe-skipped.ts'
+import { printObjectRef } from '../input/environments.ts'
 import { type Input, isUnreadableInput } from '../input/input.ts'
 import type { EffectChange } from './report/effect.ts'
-import { describeChangedObjects } from './uncompared/not-modelled.ts'
-import { cachedUncomparedChanges } from './uncompared/uncompared.ts'
+import { cachedUncomparedChanges } from './uncompared/report-lines.ts'
+import { touchedObjects, touchedSkipped } from './uncompared/touched-input.ts'
+import { describeChangedObjects } from './uncompared/whole-objects.ts'
 
 /** The result of `diffDns`, `diffProxy` or `diffIngress`. */
 export interface DiffResult {
   readonly changes: readonly EffectChange[]
-  /** Descriptions of input that could not be compared and may differ. */
+  /** Descriptions of input that the change touches, and that could not be compared. */
   readonly notCompared: readonly string[]
   /** Whether some of the input in `notCompared` is known to differ. */
   readonly hasUncomparedChanges?: boolean
@@ -26,8 +28,15 @@ export function buildDiffResult(
   extraNotCompared: readonly string[] = [],
 ): DiffResult {
   const problems = inputs.flatMap((input) => input.problems)
+  const touched = new Set(touchedObjects(inputs).map(printObjectRef))
   const objectsWithProblem = (code: string, label: string): readonly string[] => {
-    const names = problems.filter((problem) => problem.code === code).map(({ object }) => printRef(object))
+    const namesBySide = inputs.map(
+      (input) => new Set(input.problems.flatMap((problem) => (problem.code === code ? printRef(problem.object) : []))),
+    )
+    // A document that does not parse may have changed.
+    const isTouched = (name: string): boolean =>
+      code === 'MODEL_YAML' || touched.has(name) || !namesBySide.every((names) => names.has(name))
+    const names = namesBySide.flatMap((all) => [...all]).filter(isTouched)
     return names.length === 0 ? [] : [`${label}: ${printCountAndNames(names)}`]
   }
   // The changes whose effect Kubewire cannot simulate, such as those to custom resources.
@@ -42,9 +51,7 @@ export function buildDiffResult(
     ...objectsWithProblem('CLI_NO_PODS', 'the endpoints of Services whose Pods are not in the files'),
     // Omit the files that are not manifests, and those that the kustomization of their directory does not list.
     ...describeSkipped(
-      inputs
-        .flatMap(({ skipped = [] }) => skipped)
-        .filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted'),
+      touchedSkipped(inputs).filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted'),
     ),
   ]
   return {

@@ -64,9 +64,13 @@ export function combineAlternatives(paths: readonly Path[], doubt: Doubt): Path 
   if (paths.every((hops) => verdictOf(hops) === verdictOf(first))) return withOtherPaths(first, paths.slice(1), marks)
   const worst =
     paths.find((hops) => verdictOf(hops) === 'fails') ?? paths.find((hops) => verdictOf(hops) !== 'reaches') ?? first
+  // If every other path is a denial in doubt, then deciding that denial decides the answer.
+  const others: readonly (EngineHop | undefined)[] = paths.map(decidingHop).filter((hop) => hop?.verdict !== 'fails')
+  const denial = others.every((hop) => hop?.isBypassable) ? others[0] : undefined
+  const remedy = denial?.doubt ? { reason: denial.doubt, fix: `${denial.what}: ${denial.fix}` } : doubt
   const reported = worst.map((hop) =>
     hop.verdict === 'fails' || hop.verdict === 'partly'
-      ? weakenHop({ ...hop, what: `${doubt.what}; in one case, ${hop.what}` }, doubt)
+      ? weakenHop({ ...hop, what: `${doubt.what}; in one case, ${hop.what}` }, remedy)
       : hop,
   )
   return withOtherPaths(reported, without(paths, worst), marks)

@@ -3,7 +3,7 @@
 // file runs the steps for each environment (a directory, such as an overlay, with its own version of the objects), and
 // adds fixes, lint notes and assumptions.
 
-import { printRef } from '@kubewire/kube-model'
+import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import { unsimulated } from '../cluster/doubt-reason.ts'
 import { combineAlternatives } from '../engine/combine-paths.ts'
 import { accountForUnreadInput, buildDiagnosis, followConnection } from '../engine/diagnosis.ts'
@@ -19,6 +19,7 @@ import {
   doubtfulHops,
   type EngineHop,
   type Hop,
+  hopsOfAllBranches,
   type RoutedBackend,
   verdictOf,
 } from '../engine/hop.ts'
@@ -54,6 +55,8 @@ export interface ConnectionAnswer extends Diagnosis {
   readonly routedBackends: readonly RoutedBackend[] | undefined
   /** The hop that denies the client, if a way around it is what keeps the verdict from being `fails`. */
   readonly bypassed?: EngineHop | undefined
+  /** The workloads at which a branch of the connection fails because they have no replicas. */
+  readonly idleWorkloads?: readonly ObjectRef[]
 }
 
 /**
@@ -69,7 +72,10 @@ export async function explainVerdict(
   const bypassed = diagnosis.verdict === 'unknown' ? doubtfulHops(hops).find((hop) => hop.isBypassable) : undefined
   // A client that does not use the bypass reaches no backend.
   if (bypassed !== undefined) return { ...diagnosis, routedBackends: undefined, bypassed }
-  return { ...diagnosis, routedBackends: findRoutedBackends(diagnosis, hops) }
+  const idleWorkloads = hopsOfAllBranches(hops).flatMap(
+    ({ cause }) => (cause?.field === 'spec.replicas' && cause.object) || [],
+  )
+  return { ...diagnosis, routedBackends: findRoutedBackends(diagnosis, hops), idleWorkloads }
 }
 
 function findRoutedBackends(

@@ -32,6 +32,7 @@ it.each([
     const { verdict, cause, fix } = await explain(
       [...objects, controllerSettings(settings), site({ ...annotations, ...more }, path)],
       question,
+      { reviewed: ['custom-http-errors'] },
     )
     return { verdict, cause, fix }
   }

@@ -8,7 +8,7 @@ import { resolveClients } from '../engine/clients/resolve-clients.ts'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import { resolveServiceName } from '../engine/service/named-service-step.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service/service-endpoints.ts'
-import { ArgumentError } from '../errors.ts'
+import { UnknownNameError } from '../errors.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 
 export function resolvePeers(context: ExplainContext, name: string): readonly FlowEnd[] {
@@ -17,7 +17,7 @@ export function resolvePeers(context: ExplainContext, name: string): readonly Fl
   const maxPods = Number.POSITIVE_INFINITY
   const peers = resolveClients(context, { from: name, to: '' }, maxPods)
   // If `resolveClients` cannot find the Pods, it returns a hop, recognized by `stage`.
-  if ('stage' in peers) throw new ArgumentError(peers.what)
+  if ('stage' in peers) throw new UnknownNameError(peers.what)
   return peers
 }
 
@@ -29,9 +29,11 @@ export function resolveDestination(
 ): { readonly endpoints: readonly FlowEnd[]; readonly services: readonly Service[] } {
   const [, name] = /^(?:svc|services?)\/(.*)$/.exec(to) ?? []
   const service = name === undefined ? undefined : resolveServiceName(context, client, name, 'default').service
-  if (name !== undefined && service === undefined) throw new ArgumentError(`Service ${name} is not in the input`)
+  if (name !== undefined && service === undefined) throw new UnknownNameError(`Service ${name} is not in the input`)
   if (service?.spec?.type === 'ExternalName')
-    throw new ArgumentError(`Service ${name} is only a name for ${service.spec.externalName}; name what it stands for`)
+    throw new UnknownNameError(
+      `Service ${name} is only a name for ${service.spec.externalName}; name what it stands for`,
+    )
   const endpoints = service ? peersBehind(context, service) : resolvePeers(context, to)
   const names = new Set(endpoints.map(printPeer))
   const all = [...context.snapshot.services]

@@ -11,6 +11,7 @@ import {
   directoriesDefining,
   duplicateObjectRefs,
   printObjectRef,
+  routesHost,
 } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 
@@ -25,8 +26,7 @@ export function splitIntoEnvironments(
 ): readonly Input[] {
   const repeated = duplicateObjectRefs(input)
   if (repeated.size === 0) return []
-  const namesHost = (object: KubeObject): boolean =>
-    /^Ingress$|Route$/.test(object.kind ?? '') && JSON.stringify(object).includes(`"${host}"`)
+  const namesHost = (object: KubeObject): boolean => routesHost(object, host)
   const names = [
     ...hops.flatMap(({ objects }) => objects.map(printRef)),
     ...input.objects.filter(namesHost).map(printObjectRef),

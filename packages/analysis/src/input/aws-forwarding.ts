@@ -8,8 +8,8 @@ export const awsAnnotationPrefix = 'service.beta.kubernetes.io/aws-load-balancer
 /** Reports whether a `loadBalancerClass` is that of the AWS Load Balancer Controller or of EKS Auto Mode. */
 export const isAwsClass = (name: string): boolean => ['service.k8s.aws/nlb', 'eks.amazonaws.com/nlb'].includes(name)
 
-/** How an AWS load balancer forwards connections to a Service. */
-export interface AwsForwarding {
+/** How a load balancer forwards connections to a Service. */
+export interface Forwarding {
   /** Set if the targets see the load balancer's own address: the annotation to change, and how. */
   readonly hidesClient?: { readonly field: string; readonly fix: string }
   readonly sendsProxyProtocol: boolean
@@ -20,7 +20,7 @@ export interface AwsForwarding {
 }
 
 /** Returns undefined for a Service without AWS's annotations or class, and for UDP, whose client is always preserved. */
-export function awsForwardingOf(service: Service, protocol: string): AwsForwarding | undefined {
+export function awsForwardingOf(service: Service, protocol: string): Forwarding | undefined {
   const annotations = service.metadata?.annotations ?? {}
   const { type, loadBalancerClass: className } = service.spec ?? {}
   const isOnAws = className

@@ -8,7 +8,7 @@ import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { parseFieldPath } from '@kubewire/kube-model/internal'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 import { isAnalysedKind } from './api-versions.ts'
-import type { Input, Skipped } from './input.ts'
+import type { Input, InternalInput, InternalSkipped } from './input.ts'
 
 /** A parsed object with its position, and the directory and cluster that it was read for. */
 interface ObjectInDirectory extends ManifestObject {
@@ -24,7 +24,7 @@ interface ObjectInDirectory extends ManifestObject {
 export interface ReadState {
   readonly parsedObjects: ObjectInDirectory[]
   readonly problems: Problem[]
-  readonly skipped: Skipped[]
+  readonly skipped: InternalSkipped[]
 }
 
 /**
@@ -34,7 +34,7 @@ export interface ReadState {
 export function buildInput(
   { parsedObjects, problems, skipped }: ReadState,
   sharedObjects: readonly ObjectInDirectory[] = [],
-): Input {
+): InternalInput {
   const analysed = parsedObjects.filter(({ object }) => isAnalysedKind(object))
   const others = parsedObjects.filter(({ object }) => !isAnalysedKind(object))
   // The last entry of a name wins, so an analysed object hides a custom resource of the same kind and name.
@@ -44,9 +44,8 @@ export function buildInput(
 
   // If two directories define the same object, they are taken to be different environments, such as staging and
   // production, and the result also offers one input per directory. A repeated Namespace object does not count.
-  const hasEnvironments = duplicateGroups.some(
-    (copies) => copies[0]?.object.kind !== 'Namespace' && Map.groupBy(copies, directoryAt).size > 1,
-  )
+  const repeated = duplicateGroups.filter((copies) => Map.groupBy(copies, directoryAt).size > 1).flat()
+  const hasEnvironments = repeated.some(({ object }) => object.kind !== 'Namespace')
   // The inputs of the directories are built on first use.
   let directoryInputs: readonly Input[] | undefined
   const directories = (): readonly Input[] => {
@@ -61,7 +60,9 @@ export function buildInput(
     positions: new Map([...byName].map(([name, { position }]) => [name, position])),
     positionOf: (ref, path) => byName.get(ref)?.positionOf(parseFieldPath(path)),
     skipped,
-    ...(hasEnvironments ? { directories } : {}),
+    ...(hasEnvironments
+      ? { directories }
+      : repeated.length > 0 && { repeatedNamespaces: repeated.map(({ object }) => object) }),
   }
 }
 

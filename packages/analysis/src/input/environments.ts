@@ -17,6 +17,10 @@ export function duplicateObjectRefs({ problems }: Input): ReadonlySet<string> {
   return new Set(problems.filter(({ code }) => code === 'CLI_DUPLICATE_OBJECT').map(({ object }) => printRef(object)))
 }
 
+/** Reports whether an object is an Ingress or route that names the host. */
+export const routesHost = (object: KubeObject, host: string): boolean =>
+  /^Ingress$|Route$/.test(object.kind ?? '') && JSON.stringify(object).includes(`"${host}"`)
+
 /** Returns the directories that define any of the objects, each given as `Kind namespace/name`. */
 export function directoriesDefining(input: Input, objectRefs: ReadonlySet<string>): readonly DirectoryInput[] {
   return (input.directories?.() ?? []).filter(({ objects }) =>

@@ -4,15 +4,9 @@
 import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
-import {
-  type ControllerOptions,
-  controllerOptionFlags,
-  controllerOptionsOfArgs,
-  imageModules,
-  type Translation,
-} from '@kubewire/nginx-gen'
+import { type ControllerOptions, controllerOptionsOfArgs, type Translation } from '@kubewire/nginx-gen'
 import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
-import { translateCluster } from '@kubewire/nginx-gen/internal'
+import { controllerOptionFlags, imageModules, translateCluster } from '@kubewire/nginx-gen/internal'
 
 /** The flags of the ingress controller, such as `ingressClass` and `configMap`. */
 export type IngressOptions = Partial<ControllerOptions>

@@ -1,7 +1,8 @@
 // Parses a node's iptables rules, from the file that the user passes with `--rules`, so that packets can be traced
 // through them. The file is the output of iptables-save, `iptables -S` or `kubewire proxy render -o save`.
 
-import { listingToSave, parseSave, type Ruleset, unprintedTables } from '@kubewire/iptables-gen'
+import { parseSave, type Ruleset } from '@kubewire/iptables-gen'
+import { listingToSave, unprintedTables } from '@kubewire/iptables-gen/internal'
 import { type IpFamily, quoteFound, type WithProblems } from '@kubewire/kube-model'
 import { InputError } from '../errors.ts'
 

@@ -36,7 +36,9 @@ export interface KnownPod {
 export function buildKnownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
   // `isAnalysedKind` excludes, for example, a custom resource that is also called Job.
   const relevant = inputObjects.filter(
-    (object) => isAnalysedKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
+    (object) =>
+      isAnalysedKind(object) &&
+      (object.kind === 'Node' || object.kind === 'Rollout' || templateOf(object) !== undefined),
   )
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')

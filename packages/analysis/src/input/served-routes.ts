@@ -61,6 +61,7 @@ export interface ServedStream {
   readonly hostname: string
   /** The backendRef with defaults applied. The object that it refers to may be missing from the input. */
   readonly backend: ObjectRef & { readonly port: number | undefined }
+  readonly lacksGrant: boolean
 }
 
 /**
@@ -71,8 +72,16 @@ export interface ServedStream {
  * if a route names it
  */
 export function servedStreams(
-  { listeners }: Pick<ResolvedGateway, 'listeners'>,
+  gateway: Pick<ResolvedGateway, 'listeners'>,
   isPlaceholderGateway = false,
+): readonly ServedStream[] {
+  return declaredStreams(gateway, isPlaceholderGateway).filter(({ lacksGrant }) => !lacksGrant)
+}
+
+/** Like `servedStreams`, but includes the backends that lack a ReferenceGrant. */
+export function declaredStreams(
+  { listeners }: Pick<ResolvedGateway, 'listeners'>,
+  isPlaceholderGateway: boolean,
 ): readonly ServedStream[] {
   return listeners.flatMap((listener) =>
     listener.routes
@@ -90,21 +99,24 @@ function servedStreamsOfRoute(
   const hostnames = protocol === 'TLS' ? servedHostnames(route.hostnames, listener.hostname) : ['*']
   const isPortKnown = !isPlaceholderGateway || route.object.spec?.parentRefs?.some((one) => one.port === listenerPort)
   const port = isPortKnown ? listenerPort : undefined
-  const backends = permittedBackends(route)
+  const backends = weightedBackends(route)
   return hostnames.flatMap((hostname) =>
-    backends.map((backend) => ({ route: route.ref, listener, port, hostname, backend })),
+    backends.map((backend) => ({ route: route.ref, listener, port, hostname, ...backend })),
   )
 }
 
-/** Returns a route's backendRefs that have a positive weight and, if they need one, a ReferenceGrant. */
-function permittedBackends({ ref, object, rules }: ResolvedRoute): readonly ServedStream['backend'][] {
+/** Returns a route's backendRefs that have a positive weight. */
+function weightedBackends({
+  ref,
+  object,
+  rules,
+}: ResolvedRoute): readonly Pick<ServedStream, 'backend' | 'lacksGrant'>[] {
   return rules.flatMap(({ index: ruleIndex, targets }) => {
     const backendRefs = backendRefsWithWeight(object.spec?.rules?.[ruleIndex]?.backendRefs)
     // `targets` has the resolved form of each of these backendRefs, in the same order.
-    const permitted = backendRefs.filter((_, targetIndex) => !targets[targetIndex]?.lacksGrant)
-    return permitted.map(({ reference }) => {
+    return backendRefs.map(({ reference }, targetIndex) => {
       const { kind = 'Service', namespace = ref.namespace ?? '', name, port } = reference
-      return { kind, namespace, name, port }
+      return { backend: { kind, namespace, name, port }, lacksGrant: targets[targetIndex]?.lacksGrant === true }
     })
   })
 }

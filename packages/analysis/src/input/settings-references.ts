@@ -10,6 +10,7 @@ import {
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
 import { caReferencesOf } from './referenced-secrets.ts'
+import { variablesIn } from './repository-files.ts'
 
 /** Returns the ConfigMaps that the ExtensionRef filters of a rule and of its backends name. */
 export function extensionRefsOf({ filters = [], backendRefs = [] }: RouteRule, namespace = ''): readonly ObjectRef[] {
@@ -42,17 +43,35 @@ export function configMapsAt({ configMaps }: GatewaySnapshot, refs: readonly Obj
 /** The keys whose value names an object, with its kind. */
 const referenceKeys = { 'auth-secret': 'Secret', 'auth-proxy-set-headers': 'ConfigMap' }
 
-/** Returns the first of these ConfigMaps, Secrets and Services, or of the objects that their keys name, that the input lacks. */
-export function findMissingReference(snapshot: GatewaySnapshot, refs: readonly ObjectRef[]): ObjectRef | undefined {
-  const named = configMapsAt(snapshot, refs).flatMap(({ metadata, data = {} }) =>
+/** Returns the objects that the keys of these ConfigMaps name. */
+function namedRefsOf(snapshot: GatewaySnapshot, refs: readonly ObjectRef[]): readonly ObjectRef[] {
+  return configMapsAt(snapshot, refs).flatMap(({ metadata, data = {} }) =>
     Object.entries(referenceKeys).flatMap(([key, kind]) => {
       const [name, namespace = metadata?.namespace ?? ''] = data[key]?.trim().split('/').reverse() ?? []
       return name ? { kind, namespace, name } : []
     }),
   )
+}
+
+/** Reports whether an error quotes an unresolved variable of a Secret that one of these ConfigMaps names. */
+export function quotesSecretVariable(error: string, snapshot: GatewaySnapshot, refs: readonly ObjectRef[]): boolean {
+  const quoted = variablesIn(error)
+  return namedRefsOf(snapshot, refs)
+    .flatMap(({ kind, name, namespace }) => (kind === 'Secret' && snapshot.secrets.get(name, namespace)) || [])
+    .some(({ data = {} }) =>
+      Object.values(data)
+        .flatMap(variablesIn)
+        .some((variable) => quoted.includes(variable)),
+    )
+}
+
+/** Returns the first of these ConfigMaps, Secrets and Services, or of the objects that their keys name, that the input lacks. */
+export function findMissingReference(snapshot: GatewaySnapshot, refs: readonly ObjectRef[]): ObjectRef | undefined {
   const indexOf = (kind: string) =>
     ({ Secret: snapshot.secrets, Service: snapshot.services })[kind] ?? snapshot.configMaps
-  return [...refs, ...named].find(({ kind, name, namespace }) => !indexOf(kind).get(name, namespace))
+  return [...refs, ...namedRefsOf(snapshot, refs)].find(
+    ({ kind, name, namespace }) => !indexOf(kind).get(name, namespace),
+  )
 }
 
 /** Returns the CAs of a Gateway or BackendTLSPolicy. */

@@ -3,17 +3,17 @@
 
 import type { ClusterSnapshot, IpFamily } from '@kubewire/kube-model'
 import { type ConnectionEnd, ConnectionEndError, parseConnectionEnd as parse } from '@kubewire/kube-model/internal'
-import { ArgumentError } from '../errors.ts'
+import { UnknownNameError } from '../errors.ts'
 
 /**
  * Calls `read`, and rethrows a `ConnectionEndError` (an address or object reference that cannot be resolved) as an
- * `ArgumentError` (a mistake in the caller's arguments).
+ * `UnknownNameError` (a mistake in the caller's arguments).
  */
 export function rethrowAsArgumentError<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {
-    throw error instanceof ConnectionEndError ? new ArgumentError(error.message) : error
+    throw error instanceof ConnectionEndError ? new UnknownNameError(error.message) : error
   }
 }
 

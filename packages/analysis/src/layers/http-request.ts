@@ -27,7 +27,8 @@ export function parseRequestArguments(
 ): SimulatedRequest {
   const [first = '', second] = args
   const [method, text] = second === undefined ? ['GET', first] : [first.toUpperCase(), second]
-  const [, scheme, host, path = '/'] = /^(https?):\/\/([^/?#]+)([/?].*)?$/i.exec(text) ?? []
+  // A client does not send the fragment.
+  const [, scheme, host, path = '/'] = /^(https?):\/\/([^/?#]+)([/?].*)?$/i.exec(text.replace(/#.*/, '')) ?? []
   if (scheme === undefined || host === undefined || args.length > 2) {
     throw new ArgumentError(
       `expected [METHOD] URL such as GET https://shop.example.org/, found ${JSON.stringify(args.join(' '))}`,

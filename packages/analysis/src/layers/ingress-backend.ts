@@ -2,15 +2,8 @@
 // the canary backend, the endpoints, and the certificate.
 
 import { type Explanation, joinHostPort, type ObjectRef, printPercent } from '@kubewire/kube-model'
-import {
-  type Backend,
-  backendsByName,
-  defaultBackendName,
-  type Model,
-  type ServingBackend,
-  type SimulatedRequest,
-} from '@kubewire/nginx-gen'
-import { namesUnderWildcardAliases } from '@kubewire/nginx-gen/internal'
+import type { Backend, Model, ServingBackend, SimulatedRequest } from '@kubewire/nginx-gen'
+import { backendsByName, defaultBackendName, namesUnderWildcardAliases } from '@kubewire/nginx-gen/internal'
 
 /**
  * Formats the backends in one line, with their shares of the traffic and any header or cookie that forces the canary.

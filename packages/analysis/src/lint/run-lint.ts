@@ -4,7 +4,7 @@
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
 import { wasListed } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
-import { placeholderPattern } from '../input/repository-files.ts'
+import { placeholderFix, placeholderPattern, variablesIn } from '../input/repository-files.ts'
 import type { LintRule } from './lint-rule.ts'
 import type { RuleFinding } from './rule-finding.ts'
 import { suppressFindings } from './suppress-findings.ts'
@@ -50,6 +50,9 @@ export function runLint(
       let finding: RuleFinding = { rule: id, severity, ...lintFinding }
       const noteText = ifIncomplete ?? placeholderCaveat(lintFinding.message)
       if (mayBeIncomplete && noteText !== undefined) finding = { ...finding, severity: 'note', message: noteText }
+      // In a snippet, the same syntax is that of nginx's variables.
+      if (variablesIn(finding.message).length > 0 && !lintFinding.path.includes('snippet'))
+        finding = { ...finding, message: `${finding.message}; for the variable, ${placeholderFix}` }
       const ref = printRef(lintFinding.object)
       const position = input.positionOf?.(ref, lintFinding.path) ?? input.positions.get(ref)
       findings.push(position === undefined ? finding : { ...finding, position })

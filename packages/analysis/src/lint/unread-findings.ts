@@ -13,6 +13,7 @@ const ruleNames: { readonly [code: string]: string } = {
   CLI_OBJECT_SHAPE: 'unreadable-input',
   CLI_REFUSED: 'object-refused',
   CLI_UNKNOWN_FIELD: 'unknown-field',
+  CLI_UNRESOLVED_VARIABLE: 'unreadable-input',
 }
 
 /**

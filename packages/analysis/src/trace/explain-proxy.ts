@@ -1,14 +1,8 @@
 // The public `explainProxy` function, behind `kubewire proxy explain`. It simulates the first packet of a connection
 // against rules generated from manifests, or against rules saved from a node.
 
-import {
-  buildNftTable,
-  buildRuleset,
-  isNftRuleset,
-  type Packet,
-  type Ruleset,
-  type Trace,
-} from '@kubewire/iptables-gen'
+import { buildNftTable, buildRuleset, type Packet, type Ruleset, type Trace } from '@kubewire/iptables-gen'
+import { isNftRuleset } from '@kubewire/iptables-gen/internal'
 import type { Explanation } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
 import { readInstalledRules } from '../input/installed-rules.ts'

@@ -1,7 +1,8 @@
 // Simulates one DNS lookup, applying the client Pod's search list if there is one. It does no I/O, so the command line
 // and the browser UI share it.
 
-import { explainQuery, type Listener, type Query, type QueryExplanation, queryOf, typeNumber } from '@kubewire/dns-core'
+import { explainQuery, type Listener, type Query, type QueryExplanation, queryOf } from '@kubewire/dns-core'
+import { typeNumber } from '@kubewire/dns-core/internal'
 import type { ClusterSnapshot, Explanation, KubeObject } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'

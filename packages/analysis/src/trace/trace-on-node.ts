@@ -2,16 +2,14 @@
 // node, and states the assumptions made for the rest.
 
 import {
-  presumptions as assumptionTexts,
   explainPacket,
-  listingToSave,
   type Machine,
   type Packet,
-  parseIpSets,
   type Ruleset,
   simulatePacket,
   type Trace,
 } from '@kubewire/iptables-gen'
+import { presumptions as assumptionTexts, listingToSave, parseIpSets } from '@kubewire/iptables-gen/internal'
 import type { Explanation, Node, Problem, WithProblems } from '@kubewire/kube-model'
 import { parseNodeAddress, preparePacketOnNode } from '../layers/packet-on-node.ts'
 

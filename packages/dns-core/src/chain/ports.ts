@@ -49,9 +49,11 @@ export interface Upstream {
 
 /** How to send one query to an upstream. Times are in milliseconds. */
 export interface ExchangeOptions {
+  /** Whether a plain DNS query goes over TCP instead of UDP. */
   readonly useTcp: boolean
   /** Whether the response's records may be left undecoded. They are then in `Reply.encoded`, in wire format. */
   readonly acceptsEncoded?: boolean
+  /** How long to wait for the response. */
   readonly timeoutMs: number
   /** The timeout for the TLS handshake, which runs before `timeoutMs` starts. The default is `timeoutMs`. */
   readonly handshakeTimeoutMs?: number
@@ -61,8 +63,11 @@ export interface ExchangeOptions {
   readonly maxAgeMs?: number
   /** The maximum number of idle connections. */
   readonly maxIdle: number
+  /** The paths of the client certificate, its key and the CA bundle, for an upstream that uses TLS. */
   readonly tls?: { readonly cert?: string; readonly key?: string; readonly ca?: string }
+  /** The local address to send from. */
   readonly sourceAddress?: string
+  /** The HTTP method, for DNS over HTTPS. */
   readonly method?: 'GET' | 'POST'
 }
 

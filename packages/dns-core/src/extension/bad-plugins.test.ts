@@ -2,7 +2,8 @@
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { queryServer, testServer } from '../fixtures/ask-corefile.ts'
-import { ByteBudget, definePlugin, pluginKit as dns, emptyReply, queryDns } from '../index.ts'
+import { ByteBudget, definePlugin, pluginKit as dns, queryDns } from '../index.ts'
+import { emptyReply } from '../message/reply.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -1,18 +1,18 @@
 // Tests custom plugins through the public entry point.
 
 import { describe, expect, it } from 'vitest'
+import { HotAnswers } from '../hot/hot-answers.ts'
 import {
   createDnsServer,
   createPlugins,
   definePlugin,
-  encodeQuery,
-  HotAnswers,
   pluginKit as kit,
   plainPorts,
   queryDns,
   queryOf,
 } from '../index.ts'
 import { noSurroundings, serverPlans } from '../plan/index.ts'
+import { encodeQuery } from '../wire/encode-query.ts'
 
 const manifests =
   'apiVersion: v1\nkind: Service\nmetadata: {name: tea, namespace: shop}\nspec: {clusterIP: 10.96.4.4, ports: [{port: 80}]}'

@@ -3,7 +3,7 @@
 
 import { parseSelector, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
-import { expectSynchronous } from '@kubewire/kube-model/internal'
+import { dnsLabelProblem, expectSynchronous } from '@kubewire/kube-model/internal'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /**
@@ -87,9 +87,13 @@ export function collectionNameOf({ kind, group }: Pick<WatchedResource, 'kind' |
 
 function resourceOf(watch: PluginWatch): WatchedResource {
   const entry: Exclude<PluginWatch, string> = typeof watch === 'string' ? { kind: watch } : watch
-  const { kind, namespace = '', labelSelector = '', apiVersion, plural, trim, onlyFor } = entry
+  const { kind, labelSelector = '', apiVersion, plural, trim, onlyFor } = entry
+  // A plugin in plain JavaScript may pass `null` for all namespaces.
+  const namespace = entry.namespace ?? ''
   if (labelSelector !== '' && parseSelector(labelSelector) === undefined)
     throw new Error(`expected a label selector, got ${JSON.stringify(labelSelector)}`)
+  if (namespace !== '' && dnsLabelProblem(namespace) !== undefined)
+    throw new Error(`expected the name of one namespace, got ${JSON.stringify(namespace)}`)
   if (namespace !== '' && clusterScoped.includes(kind)) throw new Error(`a ${kind} has no namespace`)
   const scope = {
     kind,

@@ -5,7 +5,9 @@
 import type { KubeObject } from '@kubewire/kube-model'
 /** The selectors of one watch, in the API's string syntax. An empty selector matches everything. */
 export interface WatchScope {
+  /** For example `app=web,tier!=db`. */
   readonly labelSelector: string
+  /** For example `status.phase!=Failed`. */
   readonly fieldSelector: string
 }
 

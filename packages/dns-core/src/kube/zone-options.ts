@@ -15,9 +15,11 @@ export interface ZoneOptions {
   readonly zones: readonly Name[]
   /** The namespaces to serve. An empty set means all. */
   readonly namespaces: ReadonlySet<string>
+  /** `pods`: whether names such as `10-244-0-5.shop.pod.cluster.local` resolve, and are checked against the Pods. */
   readonly podMode: PodMode
   /** `endpoint_pod_names`: an endpoint without a hostname is named after its Pod instead of its address. */
   readonly usesPodNames: boolean
+  /** `ttl`: the TTL of the records. */
   readonly ttlSeconds: number
   /** `ignore empty_service`: a ClusterIP Service without ready endpoints gets NXDOMAIN. */
   readonly ignoresEmptyServices: boolean

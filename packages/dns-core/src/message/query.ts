@@ -67,6 +67,19 @@ export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Q
   }
 }
 
+/** Removes the `%scope` suffix, and converts an IPv4-mapped IPv6 address to IPv4. */
+export function normalizeAddress(address: string): string {
+  if (!address.includes(':')) return address
+  const scope = address.indexOf('%')
+  return (scope < 0 ? address : address.slice(0, scope)).replace(/^::ffff:(?=[0-9.]+$)/i, '')
+}
+
+/** Applies `normalizeAddress` to the query's client. Returns the same object if nothing changes. */
+export function withNormalizedClient(query: Query): Query {
+  const address = normalizeAddress(query.client.address)
+  return address === query.client.address ? query : { ...query, client: { ...query.client, address } }
+}
+
 /** Returns a copy of the query with another name or type, and adjusts `sizeBytes`. */
 export function withQuestion(query: Query, name: Name, type: number = query.type): Query {
   return { ...query, name, type, sizeBytes: query.sizeBytes + nameBytes(name) - nameBytes(query.name) }

@@ -127,10 +127,14 @@ function decide(rules: readonly AclRule[], query: Query, server: ServerFacts, po
   for (const rule of rules) {
     const zone = longestZone(rule.zones, name)
     if (zone === undefined) continue
-    const policy = rule.policies.find(({ types, nets }) => {
-      const matchesClient = nets.length === 0 || (ip !== undefined && nets.some((net) => contains(net, ip)))
-      return matchesClient && (types.length === 0 || types.includes(query.type))
-    })
+    // A client whose address is invalid is blocked, as in CoreDNS (matchWithPolicies in plugin/acl/acl.go).
+    const policy =
+      ip === undefined
+        ? { action: 'block' as const }
+        : rule.policies.find(({ types, nets }) => {
+            const matchesClient = nets.length === 0 || nets.some((net) => contains(net, ip))
+            return matchesClient && (types.length === 0 || types.includes(query.type))
+          })
     if (policy === undefined) continue
     const labels = [server.server, zone, server.view]
     switch (policy.action) {

@@ -345,3 +345,16 @@ describe('k8s_gateway', () => {
     expect([await addressesOf(previous), await addressesOf(next)]).toEqual([['192.0.2.7'], ['192.0.2.8']])
   })
 })
+
+it("rejects a plugin's watch of two namespaces in one name", () => {
+  const start = (namespace) => {
+    const pages = definePlugin({
+      name: 'pages',
+      watch: [{ kind: 'ConfigMap', namespace }],
+      create: () => ({ handle() {} }),
+    })
+    return createResolver([], { corefile: '. {\n pages\n}', plugins: [pages] })
+  }
+  expect(() => start('shop,blog')).toThrow('expected the name of one namespace')
+  expect([start('shop').problems, start(null).problems]).toEqual([[], []])
+})

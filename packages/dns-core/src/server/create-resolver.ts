@@ -13,7 +13,7 @@ import {
   readObjects,
 } from '@kubewire/kube-model/internal/input'
 import dnsPacket, { type Answer, type DecodedPacket, type OptAnswer, type Packet } from 'dns-packet'
-import { type Query, replyLimit } from '../message/query.ts'
+import { normalizeAddress, type Query, replyLimit } from '../message/query.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
 import { headerBytes } from '../wire/layout.ts'
@@ -26,21 +26,21 @@ import { findCandidates, type RecordlessCandidates, unansweredServices } from '.
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
   /** The text of a Corefile. The default serves `cluster.local` and the reverse zones, and refuses other names. */
-  readonly corefile?: string
+  readonly corefile?: string | undefined
   /**
    * Whether to invent the cluster IPs and endpoints that manifests lack. The default is false. Do not serve real
    * traffic with it.
    */
-  readonly isPreview?: boolean
+  readonly isPreview?: boolean | undefined
   /**
    * Receives the plugins' log messages, and the first exception that caused a SERVFAIL. By default they are discarded.
    */
-  readonly log?: (level: string, message: string) => void
+  readonly log?: ((level: string, message: string) => void) | undefined
   /**
    * A source of randomness, such as `Math.random`, with which `loadbalance` shuffles records. Without it, their order
    * is deterministic.
    */
-  readonly random?: () => number
+  readonly random?: (() => number) | undefined
   /**
    * An earlier result of `createResolver`, whose work is reused. Objects are compared by identity, so replace a changed
    * object, as an informer does, instead of mutating it.
@@ -57,10 +57,16 @@ export interface ResponsePacket extends DecodedPacket {
 
 /** The client that a query comes from. The default is 192.0.2.1, port 53000, over TCP. */
 export interface ResolverClient {
-  readonly address?: string
-  readonly port?: number
-  readonly transport?: 'udp' | 'tcp'
+  /** The client's IP address, in any form that a socket reports, such as `::ffff:10.244.0.5`. */
+  readonly address?: string | undefined
+  /** The client's source port. */
+  readonly port?: number | undefined
+  /** Over `udp`, large responses are truncated and zone transfers are refused. */
+  readonly transport?: 'udp' | 'tcp' | undefined
 }
+
+/** `Uint8Array<ArrayBuffer>`, which TypeScript before 5.7 cannot parse. */
+type MessageBytes = ReturnType<Uint8Array['slice']>
 
 /**
  * Answers queries in wire format. Use it for sockets, because dns-packet neither compresses names nor preserves a dot
@@ -68,11 +74,11 @@ export interface ResolverClient {
  */
 export interface WireResolver {
   /** Returns the messages to send in response to a query: none, one, or several for a zone transfer over TCP. */
-  answerBytes(query: Uint8Array, client?: ResolverClient): Promise<readonly Uint8Array[]>
+  answerBytes(query: Uint8Array, client?: ResolverClient): Promise<readonly MessageBytes[]>
 }
 
 /** Answers queries from the objects that it was created with. It has no sockets or timers, so it need not be closed. */
-export interface Resolver {
+export interface Resolver extends WireResolver {
   /**
    * Answers a query. Resolves to `undefined` if a server would send no response: the packet is not a query, or a plugin
    * drops it.
@@ -121,7 +127,8 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  * The resolver has no network, so a name that the Corefile forwards gets SERVFAIL. It has no clock and never changes:
  * when the objects change, create a new one and pass this one as `previous`.
  *
- * @throws Error when the Corefile or a zone file is invalid. An invalid object is reported in `problems` instead.
+ * @throws Error when the Corefile or a zone file is invalid, or an informer has not synced. An invalid object is
+ * reported in `problems` instead.
  * @example
  * ```ts
  * import { readFileSync } from 'node:fs'
@@ -132,7 +139,7 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
  * console.log(response?.rcode, response?.answers)
  * ```
  */
-export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver & WireResolver {
+export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver {
   const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
   const previousState = previous && reusableStates.get(previous)
   // Parse and validate the objects. `{}` means that no checks are added to the standard ones.
@@ -191,7 +198,7 @@ function missingNamespaces(
   }))
 }
 
-function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
+function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver {
   return {
     problems,
     answerBytes: async (bytes, client = {}) =>
@@ -221,7 +228,8 @@ async function answerMessage(
   const { address = '192.0.2.1', port = 53_000, transport = 'tcp' } = client
   const decoded = decodeQuery(bytes, {
     transport,
-    client: { address, port },
+    // The size limit of a UDP response depends on the client's IP family.
+    client: { address: normalizeAddress(address), port },
     local: { address: '192.0.2.53', port: 53 },
   })
   if (decoded.kind !== 'query') return { responses: decoded.kind === 'refuse' ? [decoded.bytes] : [] }

@@ -23,7 +23,7 @@ import type { Ports } from '../chain/ports.ts'
 import type { BlockKey } from '../corefile/directive.ts'
 import { foldName, isUnder, isValidName, type Name } from '../message/name.ts'
 import { type Eventually, failed, type Outcome, whenReady } from '../message/outcome.ts'
-import type { Query } from '../message/query.ts'
+import { type Query, withNormalizedClient } from '../message/query.ts'
 import { opcode, rcode, rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply, failureReply, type Reply } from '../message/reply.ts'
 import type { ServerPlan } from '../plan/server-plans.ts'
@@ -85,7 +85,8 @@ export interface Listener {
   readonly blocks: readonly RunningBlock[]
   /**
    * Answers a query. A caller that does not inspect the reply's records can set `acceptsEncoded`. Records from an
-   * upstream may then stay in wire format, in `Reply.encoded`.
+   * upstream may then stay in wire format, in `Reply.encoded`. Plugins see the client `::ffff:10.0.0.5` as `10.0.0.5`,
+   * and `fe80::1%eth0` as `fe80::1`.
    */
   answer(query: Query, observe?: ChainObserver, acceptsEncoded?: boolean): Eventually<Answer>
 }
@@ -198,7 +199,7 @@ function createListener(
     zones: [...new Set(servedZones.map(({ zone }) => zone))],
     blocks: [...new Set(servedZones.map(({ block }) => block))],
     answer(query, observe, acceptsEncoded) {
-      const pending = answerQuery(state, query, [], { plugin: '' }, observe, acceptsEncoded)
+      const pending = answerQuery(state, withNormalizedClient(query), [], { plugin: '' }, observe, acceptsEncoded)
       if (query.edns === undefined || echoedCodes.size === 0) return pending
       return whenReady(pending, (result) => echoOptions(result, query, echoedCodes))
     },

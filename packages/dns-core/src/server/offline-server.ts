@@ -20,16 +20,16 @@ export interface OfflineOptions {
    * The contents of the files that the Corefile names or imports, such as zone and hosts files, by path. A missing file
    * other than /etc/hosts and /etc/resolv.conf causes a warning.
    */
-  readonly files?: { readonly [path: string]: string }
+  readonly files?: { readonly [path: string]: string } | undefined
   /**
    * The environment variables for `{$NAME}` in the Corefile. A missing variable is empty, and causes a warning.
    */
-  readonly env?: { readonly [name: string]: string | undefined }
+  readonly env?: { readonly [name: string]: string | undefined } | undefined
   /**
    * Custom plugins, made with `definePlugin` or `createPlugins`. Each runs in the server blocks that have its
    * directive.
    */
-  readonly plugins?: readonly PluginDefinition<unknown>[]
+  readonly plugins?: readonly PluginDefinition<unknown>[] | undefined
 }
 
 /** A running server without sockets. */

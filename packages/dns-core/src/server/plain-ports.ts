@@ -20,15 +20,16 @@ import { unansweredServices } from './unanswered.ts'
 
 /** The objects, files, addresses and time that `plainPorts` provides. */
 export interface PlainWorld {
-  readonly snapshot?: ClusterSnapshot
+  /** The cluster's objects, from `snapshotOf` or `manifestSnapshot`. The default is none. */
+  readonly snapshot?: ClusterSnapshot | undefined
   /** Objects of kinds that a snapshot does not contain, such as custom resources, for plugins that watch them. */
-  readonly objects?: readonly KubeObject[]
+  readonly objects?: readonly KubeObject[] | undefined
   /** The fixed time in milliseconds since the epoch, from which SOA serials are derived. The default is 0. */
-  readonly nowMs?: number
+  readonly nowMs?: number | undefined
   /** The server's own addresses, used for the NS records of the cluster's zone. The default is none. */
-  readonly localAddresses?: readonly string[]
+  readonly localAddresses?: readonly string[] | undefined
   /** The contents of files, by path. */
-  readonly files?: { readonly [path: string]: string }
+  readonly files?: { readonly [path: string]: string } | undefined
 }
 
 /**

@@ -22,13 +22,13 @@ export interface QueryDnsOptions extends OfflineOptions {
   /** The full name to look up. No search list is applied. */
   readonly name: string
   /** The record type. The default is `A`. */
-  readonly type?: string
+  readonly type?: string | undefined
   /** The text of a Corefile. Its listener on port 53 is queried, or else its first one for plain DNS. */
   readonly corefile: string
   /** YAML or JSON text, or parsed objects. Missing cluster IPs, Namespaces and EndpointSlices are inferred. */
-  readonly manifests?: string | readonly AnyObject[]
+  readonly manifests?: string | readonly AnyObject[] | undefined
   /** The client's IP address. The default is `192.0.2.1`. */
-  readonly client?: string
+  readonly client?: string | undefined
 }
 
 /** A DNS response. Records are lines of a zone file, such as `web.example. 30 IN A 192.0.2.7`. */

@@ -11,22 +11,35 @@ import type { WatchError } from './watch-error.ts'
 
 /** The query parameters of a list request, as defined by the Kubernetes API. */
 export interface ListOptions {
+  /** For example `app=web,tier!=db`. */
   readonly labelSelector?: string
+  /** For example `spec.nodeName=node-1`. */
   readonly fieldSelector?: string
+  /** The maximum number of objects in a page. */
   readonly limit?: number
+  /** The `continue` token of the previous page. */
   readonly continue?: string
+  /** The version to list at. `0` accepts any cached one; without it, the latest is listed. */
   readonly resourceVersion?: string
+  /** How `resourceVersion` is applied. */
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan'
 }
 
 /** The query parameters of a watch request, as defined by the Kubernetes API. */
 export interface WatchOptions {
+  /** For example `app=web,tier!=db`. */
   readonly labelSelector?: string
+  /** For example `spec.nodeName=node-1`. */
   readonly fieldSelector?: string
+  /** The version after which changes are sent. */
   readonly resourceVersion?: string
+  /** Required with `sendInitialEvents`. */
   readonly resourceVersionMatch?: 'NotOlderThan'
+  /** Whether the server may send `BOOKMARK` events. */
   readonly allowWatchBookmarks?: boolean
+  /** Whether the watch starts with an `ADDED` event for each existing object. */
   readonly sendInitialEvents?: boolean
+  /** The time after which the server ends the watch. */
   readonly timeoutSeconds?: number
 }
 
@@ -76,21 +89,21 @@ export interface ResourceSource<T extends KubeObject> {
 
 /** Selects the objects of a resource that are listed and watched, and how much of each is kept. */
 export interface Scope {
-  /** Restricts the source to one namespace. Defaults to all namespaces. */
-  readonly namespace?: string
+  /** Restricts the source to one namespace, whose name must be valid. Defaults to all namespaces. */
+  readonly namespace?: string | undefined
   /** A label selector in kubectl syntax, such as `app=web,tier!=db`. */
-  readonly labelSelector?: string
+  readonly labelSelector?: string | undefined
   /** A field selector, such as `spec.nodeName=node-1`. */
-  readonly fieldSelector?: string
+  readonly fieldSelector?: string | undefined
   /** Requests only `metadata` (`PartialObjectMetadata`), which reduces traffic and memory. Defaults to false. */
-  readonly metadataOnly?: boolean
+  readonly metadataOnly?: boolean | undefined
   /** Keeps `metadata.managedFields`. They are dropped by default, since they can be half of an object. */
-  readonly managedFields?: boolean
+  readonly managedFields?: boolean | undefined
   /**
    * Retries a list or watch request whose response has a Retry-After header. Intended for direct calls of the source,
    * because an informer has its own backoff. Defaults to false.
    */
-  readonly retries?: boolean
+  readonly retries?: boolean | undefined
 }
 
 /** A request other than a list or a watch, such as a status update, an Event, a Lease or discovery. */
@@ -115,6 +128,8 @@ export interface Cluster {
   /**
    * Returns a source for a resource, to pass to `createInformer` or `watchResource`. It sends no request until it is
    * used.
+   *
+   * @throws Error if `scope.namespace` is neither empty nor a valid name
    */
   source<T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T>
   /**
@@ -130,4 +145,10 @@ export interface Cluster {
   close(): Promise<void>
   /** Registers `stop` to be called and awaited by the next `close`. Returns a function that unregisters it. */
   onClose?(stop: () => void | Promise<void>): () => void
+}
+
+declare global {
+  // Declares `AsyncDisposable` for projects whose older `lib` and @types/node lack it. Elsewhere this empty interface
+  // merges with the real declaration.
+  interface AsyncDisposable {}
 }

@@ -75,3 +75,15 @@ it('a request after close() connects again', async () => {
   await cluster.close()
   expect(await cluster.request({ method: 'GET', path: '/api/v1/services' })).toMatchObject({ kind: 'ServiceList' })
 })
+
+it('closes the informers of a cluster that was declared with await using', async () => {
+  const { cluster } = await startCluster()
+  const completed = vi.fn()
+  {
+    await using scoped = cluster
+    const informer = createInformer(scoped.source(Services)).start()
+    informer.events$.subscribe({ complete: completed })
+    await informer.synced()
+  }
+  expect(completed).toHaveBeenCalledOnce()
+})

@@ -13,7 +13,9 @@ export { type KubeconfigContext, type KubeconfigOptions, loginOf, readKubeconfig
  * Connects with a kubeconfig. Unlike `connectCluster`, it never falls back to the Pod's service account. Rejects with
  * a `WatchError` of code `INF_CONNECT` if the kubeconfig is unusable, for example if it lacks the selected context.
  */
-export async function connectKubeconfig(options: KubeconfigOptions & ClientOptions = {}): Promise<Cluster> {
+export async function connectKubeconfig(
+  options: KubeconfigOptions & ClientOptions = {},
+): Promise<Cluster & AsyncDisposable> {
   return connectContext(await readKubeconfig(options), options)
 }
 
@@ -24,7 +26,7 @@ export async function connectKubeconfig(options: KubeconfigOptions & ClientOptio
 export function connectContext(
   context: KubeconfigContext,
   options: Pick<KubeconfigOptions, 'env'> & ClientOptions = {},
-): Cluster {
+): Cluster & AsyncDisposable {
   const conflict = findContextProblem(context)
   if (conflict !== undefined) throw kubeconfigError(`context "${context.contextName}": ${conflict}`)
   const { 'proxy-url': proxyUrl, 'disable-compression': isUncompressed } = context.cluster

@@ -29,7 +29,7 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
  * of these exists, or if the kubeconfig is not valid.
  *
  * No request is sent yet. Pass `cluster.source(resource)` to `createInformer`, and call `cluster.close()` when you are
- * done.
+ * done, or declare the cluster with `await using`.
  *
  * @example
  * ```ts
@@ -40,7 +40,9 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
  * await cluster.close()
  * ```
  */
-export async function connectCluster(options: ConnectOptions | LoadedKubeConfig = {}): Promise<Cluster> {
+export async function connectCluster(
+  options: ConnectOptions | LoadedKubeConfig = {},
+): Promise<Cluster & AsyncDisposable> {
   // Only a `KubeConfig` has this method.
   if ('applyToHTTPSOptions' in options) return connectWithClientNode(options, {})
   if (options.kubeConfig !== undefined) return connectWithClientNode(options.kubeConfig, options)
@@ -53,7 +55,7 @@ export async function connectCluster(options: ConnectOptions | LoadedKubeConfig 
   return connectInCluster(options)
 }
 
-function connectWithClientNode(config: LoadedKubeConfig, options: ConnectOptions): Cluster {
+function connectWithClientNode(config: LoadedKubeConfig, options: ConnectOptions): Cluster & AsyncDisposable {
   // `view` acts as `config` with the requested context selected.
   const view = contextView(config, options.context)
   return createHttpCluster(clientNodeCredentials(view), { ...options, proxyUrl: view.getCurrentCluster()?.proxyUrl })

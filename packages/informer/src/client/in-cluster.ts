@@ -24,7 +24,7 @@ export interface InClusterOptions extends ClientOptions {
  * if the token cannot be read. The kubelet rotates the token, so the token and CA files are read again after a minute,
  * a 401 or a TLS error.
  */
-export async function connectInCluster(options: InClusterOptions = {}): Promise<Cluster> {
+export async function connectInCluster(options: InClusterOptions = {}): Promise<Cluster & AsyncDisposable> {
   const { directory = '/var/run/secrets/kubernetes.io/serviceaccount', env = process.env } = options
   const host = env['KUBERNETES_SERVICE_HOST']
   const port = env['KUBERNETES_SERVICE_PORT']

@@ -71,8 +71,8 @@ function typedBuiltInResource(model: new () => KubeObject, apiVersion: string): 
 function deriveBuiltInResource(model: ModelClass<unknown>, apiVersion: string): Resource<KubeObject> {
   const { group, version } = splitApiVersion(apiVersion)
   // Prefer the export's name, because a bundler may rename the class. `model.name` covers a class from another copy of
-  // client-node.
-  const modelName = [...clientNodeExports].find(([, value]) => value === model)?.[0] ?? model.name
+  // client-node, to which Rollup appends a suffix such as `$1`.
+  const modelName = [...clientNodeExports].find(([, value]) => value === model)?.[0] ?? model.name.replace(/\$\d+$/, '')
   // `V1beta1Foo` gives `V1beta1` and `Foo`.
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
   const api = clientNodeExports.get(apiClassName(group, version))

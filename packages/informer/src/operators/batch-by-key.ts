@@ -10,7 +10,9 @@ import type { InformerEvent } from '../api/event.ts'
  * object. Several updates become one, from the first state to the last. An empty map is not emitted.
  */
 export function batchByKey<T extends KubeObject>(options: {
+  /** How long a batch collects events. */
   readonly maxMs: number
+  /** The scheduler of the timer. The default is RxJS's `asyncScheduler`. */
   readonly scheduler?: SchedulerLike
 }): OperatorFunction<InformerEvent<T>, ReadonlyMap<ObjectKey, InformerEvent<T>>> {
   const { maxMs, scheduler = asyncScheduler } = options

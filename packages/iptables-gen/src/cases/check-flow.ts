@@ -1,6 +1,7 @@
 // Checks one "flow" of a proxy test scenario, for `runProxyCase`. A flow is a new connection with its expected verdict,
 // DNAT targets and masquerading. The driver wraps the implementation under test.
 
+import { quoteFound } from '@kubewire/kube-model'
 import { anyOf } from '@kubewire/kube-model/cases'
 import { checkExpectBlock } from '@kubewire/kube-model/internal'
 import type { CaseDriver, FlowResult } from './case-driver.ts'
@@ -21,6 +22,8 @@ export async function checkFlow(
     // Fail on a malformed `expect`, which would otherwise check less than its author intended.
     const expectError = checkExpectBlock(flow.expect, flowExpectKeys)
     if (expectError !== undefined) return expectError
+    if (!['node', 'pod', 'external'].includes(flow.from.kind))
+      return `expected node, pod or external as from.kind, found ${quoteFound(flow.from.kind)}`
     const result = await driver.flow(flow)
     const mismatches = flowMismatches(flow.expect, result)
     return mismatches.length === 0 ? undefined : `${mismatches.join('; ')}\n${result.trace}`

@@ -81,7 +81,8 @@ export interface CaseConfig {
 
 /** A new connection and its expected result. */
 export interface CaseFlow {
-  readonly from: { readonly kind: 'node' | 'pod' | 'external'; readonly ip: string; readonly iface?: string }
+  /** The client. Its `kind` is `node`, `pod` or `external`; with any other, the flow fails. */
+  readonly from: { readonly kind: string; readonly ip: string; readonly iface?: string }
   readonly to: { readonly ip: string; readonly port: number; readonly protocol: string }
   readonly expect: {
     readonly verdict?: 'accept' | 'drop' | 'reject'

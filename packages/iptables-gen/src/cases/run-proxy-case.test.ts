@@ -8,6 +8,16 @@ it.each([[403], ['refused'], [null], [[]], [{ typo: 1 }]])('fails a flow that ex
   expect(results).toMatchObject([{ outcome: 'failed', detail: expect.stringContaining('expected a mapping') }])
 })
 
+it('fails only the flow whose client has an unknown kind', async () => {
+  const to = { ip: '10.96.0.9', port: 80, protocol: 'TCP' }
+  const flows = ['host', 'node'].map((kind) => ({ from: { kind, ip: '192.0.2.10' }, to, expect: { dnat: [] } }))
+  const results = await runProxyCase(createLibraryDriver(configureCase), { config: { nodeName: 'node-1' }, flows })
+  expect(results).toMatchObject([
+    { outcome: 'failed', detail: 'expected node, pod or external as from.kind, found "host"' },
+    { outcome: 'passed' },
+  ])
+})
+
 it.each([
   [1, 'passed'],
   [7, 'failed'],

@@ -24,6 +24,7 @@ export interface NftStep {
 
 /** Options of `planNft`. */
 export interface NftPlanOptions {
+  /** The family of the table. */
   readonly family: NftTable['family']
   /**
    * Whether nft accepts rules inside `add chain` (nft 1.0.7, and Debian's 1.0.6). With that syntax, nft reads only the

@@ -42,8 +42,9 @@ export interface RestoreStep {
   readonly edits: readonly TableEdit[]
 }
 
-/** Options of `planRestore`. `backend` is the iptables variant on the node. */
+/** Options of `planRestore`. */
 export interface PlanOptions {
+  /** The iptables variant on the node, as `iptables --version` shows it. */
   readonly backend: 'nft' | 'legacy'
   /** The approximate number of rules in each transaction of new chains. The default is 2000. */
   readonly batchRules?: number

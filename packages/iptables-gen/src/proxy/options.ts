@@ -30,7 +30,10 @@ export interface ProxyOptions {
    * recognized as Pod traffic.
    */
   readonly detector?: LocalDetector
-  /** The local addresses on which NodePorts are served. The default is all of them. */
+  /**
+   * The local addresses on which NodePorts are served. The default is all of them, except that `generateRules` in
+   * nftables mode serves only `nodeIp`, if that is set.
+   */
   readonly nodePortAddresses: NodePortAddresses
   /**
    * Whether NodePorts are also served on 127.0.0.0/8, in iptables mode. The default is true for IPv4. It is always

@@ -36,6 +36,8 @@ interface Workload extends KubeObject {
     readonly serviceName?: string
     readonly ordinals?: { readonly start?: number }
     readonly template?: Pod
+    /** An Argo Rollout runs the Pod template of this workload. */
+    readonly workloadRef?: { readonly kind?: string; readonly name?: string }
   }
 }
 
@@ -48,6 +50,7 @@ const maxReplicas = 50
  *
  * - A DaemonSet gets one Pod on each Node, or a single one if there are no Nodes.
  * - Any other workload gets at most 50. They have no node, unless the template names one or uses `hostNetwork`.
+ * - A workload gets at least the replicas of the Rollout whose `workloadRef` names it.
  * - A workload whose Pods or ReplicaSets are among the objects gets no more.
  */
 export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod[] {
@@ -55,7 +58,11 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
   const nodes = new Map(
     objects.filter((object): object is Node => object.kind === 'Node').map((node) => [node.metadata?.name ?? '', node]),
   )
-  const context: PodContext = { allocateAddresses: createPodAddressAllocator(objects), nodes }
+  const context: PodContext = {
+    allocateAddresses: createPodAddressAllocator(objects),
+    nodes,
+    rolloutReplicas: new Map(objects.flatMap(rolloutReplicasOf)),
+  }
   const owners = new Set(objects.flatMap(ownerKeysOf))
   for (const object of [...objects].sort(compareObjects)) {
     const { kind = '', metadata: { name = '' } = {} } = object
@@ -71,6 +78,14 @@ interface PodContext {
   /** Returns an unused placeholder IPv4 and IPv6 address for the Pod with this `namespace/name`. */
   readonly allocateAddresses: (key: string) => readonly string[]
   readonly nodes: ReadonlyMap<string, Node>
+  /** The replicas that Rollouts run, by the workload that has their template. */
+  readonly rolloutReplicas: ReadonlyMap<string, number>
+}
+
+function rolloutReplicasOf({ kind, metadata, spec }: Workload): (readonly [string, number])[] {
+  if (kind !== 'Rollout' || !spec?.workloadRef) return []
+  const { kind: targetKind = '', name = '' } = spec.workloadRef
+  return [[printRef(refOf({ kind: targetKind, metadata: { ...metadata, name } })), spec.replicas ?? 1]]
 }
 
 // Returns the owners of a Pod or ReplicaSet. No Pods are assumed for them, because the input has their real ones.
@@ -87,7 +102,8 @@ function buildWorkloadPods(workload: Workload, context: PodContext): AssumedPod[
   const isDaemonSet = workload.kind === 'DaemonSet'
   const isStatefulSet = workload.kind === 'StatefulSet'
   const nodeNames = isDaemonSet ? [...context.nodes.keys()].sort() : []
-  const count = isDaemonSet ? Math.max(nodeNames.length, 1) : Math.min(replicas, maxReplicas)
+  const wanted = Math.max(replicas, context.rolloutReplicas.get(printRef(refOf(workload))) ?? 0)
+  const count = isDaemonSet ? Math.max(nodeNames.length, 1) : Math.min(wanted, maxReplicas)
   return Array.from({ length: count }, (_, replica) => {
     const ordinal = isStatefulSet ? replica + (ordinals?.start ?? 0) : replica
     const podName = `${name}-${ordinal}`

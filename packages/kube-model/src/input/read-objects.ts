@@ -63,7 +63,7 @@ export interface ReadObjectsResult {
  */
 export function readObjects(
   source: ObjectSource,
-  options: ClassOptions & { readonly isPreview?: boolean } = {},
+  options: ClassOptions & { readonly isPreview?: boolean | undefined } = {},
   checks: GeneratorChecks = {},
   before?: ReadObjectsResult,
 ): ReadObjectsResult {

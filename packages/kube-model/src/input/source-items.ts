@@ -5,6 +5,7 @@
 import { decodeText, type ManifestObject, type Manifests, parseManifests } from '../manifest.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
+import { rejectUnsyncedStore } from '../unsynced.ts'
 import { duplicateKeyProblems } from './duplicate-keys.ts'
 import type { ObjectSource } from './object-source.ts'
 
@@ -89,6 +90,7 @@ function addIterable(state: FlattenState, parts: Uint8Array | Iterable<ObjectSou
   // Bytes are iterable too, but they hold one text, not a list of inputs.
   if (ArrayBuffer.isView(parts)) addSource(state, decodeText(parts as Uint8Array))
   else if (!state.ancestors.has(parts)) {
+    rejectUnsyncedStore(parts)
     state.ancestors.add(parts)
     for (const part of parts) addSource(state, part)
     state.ancestors.delete(parts)

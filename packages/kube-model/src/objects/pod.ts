@@ -26,7 +26,24 @@ export interface Pod extends KubeObject {
       readonly imageID?: string
       readonly ready?: boolean
       readonly restartCount?: number
+      readonly state?: ContainerState
+      /** How the container's previous run ended. */
+      readonly lastState?: ContainerState
     }[]
+  }
+}
+
+/** The state of a container. At most one of the fields is set. */
+interface ContainerState {
+  readonly waiting?: { readonly reason?: string; readonly message?: string }
+  readonly running?: { readonly startedAt?: string | Date }
+  readonly terminated?: {
+    readonly exitCode?: number
+    readonly signal?: number
+    readonly reason?: string
+    readonly message?: string
+    readonly startedAt?: string | Date
+    readonly finishedAt?: string | Date
   }
 }
 

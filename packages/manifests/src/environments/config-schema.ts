@@ -9,6 +9,8 @@ import {
   optionsOfControllerFlags,
   privateEntryForms,
   privateEntryPattern,
+  reviewedEntryForms,
+  reviewedEntryPattern,
 } from '@kubewire/analysis/internal'
 import { parseCidr } from '@kubewire/kube-model'
 import * as v from 'valibot'
@@ -71,6 +73,9 @@ const controllerFlags = v.pipe(
 /** The schema of the setting `private`. */
 export const privateEntries = sequenceOf(v.pipe(v.string(), v.regex(privateEntryPattern, privateEntryForms)))
 
+/** The schema of the setting `reviewed`. */
+export const reviewedEntries = sequenceOf(v.pipe(v.string(), v.regex(reviewedEntryPattern, reviewedEntryForms)))
+
 const environment = mapping(
   { sources: v.pipe(sequenceOf(source), v.minLength(1, 'at least one source')) },
   {
@@ -84,6 +89,8 @@ const environment = mapping(
     complete: v.boolean(),
     // The classes, Gateways and Services whose address is private.
     private: privateEntries,
+    // The keys and objects that are not simulated, but let nobody in.
+    reviewed: reviewedEntries,
   },
 )
 

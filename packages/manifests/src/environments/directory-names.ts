@@ -45,3 +45,32 @@ export function isClusterName(name: string, stage: string | undefined): boolean 
     words.every((word) => clusterWord.test(word) || isSuffix(word))
   )
 }
+
+/** Gives `prod`, `prd` and `production` one spelling, and likewise the other stages. */
+export function fullStageName(stage: string): string {
+  return stage
+    .toLowerCase()
+    .replaceAll(/[-_]/g, '')
+    .replace(/pro?d(?=\d*$)/, 'production')
+    .replace(/^dev(?:elop)?(?=\d*$)/, 'development')
+    .replace(/^(?:stg|stage)(?=\d*$)/, 'staging')
+    .replace(/^te?st(?=\d*$)/, 'testing')
+}
+
+/** What lies in such a directory belongs to no single cluster. */
+const sharedName = /^_?(?:bases?|common|shared|global|all|k8s|cluster)$/i
+
+/** True for `clusters/a/apps` and `infra/clusters/b`, for `envs/a` and `envs/b`, and for `prod/eu` and `prod/us`. */
+export function areOfDifferentClusters(a: readonly string[], b: readonly string[]): boolean {
+  const differ = (name: string | undefined, other: string | undefined): boolean =>
+    name !== other && [name, other].every((one) => one !== undefined && !sharedName.test(one))
+  const clusterOf = (path: readonly string[]): string | undefined =>
+    path.find((_, index) => /^(?:clusters|regions)$/i.test(path[index - 1] ?? ''))
+  if (differ(clusterOf(a), clusterOf(b))) return true
+  const fork = a.findIndex((name, index) => name !== b[index])
+  if (!differ(a[fork], b[fork])) return false
+  const parent = a[fork - 1] ?? ''
+  // `overlays/web` may be an application.
+  if (collectionName.test(parent) && parent !== 'overlays') return true
+  return [a, b].every((path) => isClusterName(path[fork] ?? '', findStage(path)))
+}

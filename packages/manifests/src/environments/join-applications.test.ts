@@ -121,6 +121,102 @@ describe.runIf(hasRenderers)('overlays', () => {
     expect(propose(files)).toEqual({ prod: 'a/prod b/prod' })
   })
 
+  const profiles = (application, ...names) =>
+    Object.assign(
+      {},
+      ...names.map((name, index) =>
+        overlay(`${application}/${name}/prod`, service(application, { ports: [{ port: 80 + index }] })),
+      ),
+    )
+
+  it.each([
+    [
+      ['small', 'large'],
+      ['db/large/prod web/large/prod', 'db/small/prod web/small/prod'],
+    ],
+    [['small'], ['db/small/prod web/large/prod', 'db/small/prod web/small/prod']],
+  ])('are joined by profile if the database has the profiles %j', (names, expected) => {
+    const files = { ...profiles('web', 'small', 'large'), ...profiles('db', ...names) }
+    expect(Object.values(propose(files)).sort()).toEqual(expected)
+  })
+
+  it('are named after their profile', () => {
+    const files = { ...profiles('web', 'small', 'large'), ...profiles('db', 'small', 'large') }
+    expect(Object.keys(propose(files))).toEqual(['large-prod', 'small-prod'])
+  })
+
+  const inShop = (one, namespace = 'shop') => ({ ...one, metadata: { ...one.metadata, namespace } })
+  const deny = (namespace) =>
+    inShop(object('networking.k8s.io/v1 NetworkPolicy', 'deny', { podSelector: {} }), namespace)
+  const pod = (name, image = 'web') => inShop(object('v1 Pod', name, { containers: [{ name, image }] }))
+
+  it.each([
+    ['environments/prod', 'shop', ['apps/web/overlays/prod environments/prod']],
+    ['environments/production', 'shop', ['apps/web/overlays/prod environments/production']],
+    ['environments/dev', 'shop', ['apps/web/overlays/prod', 'environments/dev']],
+    ['environments/prod', 'blog', ['apps/web/overlays/prod', 'environments/prod']],
+  ])('policies in %s for the namespace %s give %j', (path, namespace, expected) => {
+    const files = { ...overlay('apps/web/overlays/prod', pod('web')), ...overlay(path, deny(namespace)) }
+    expect(Object.values(propose(files)).sort()).toEqual(expected)
+  })
+
+  it.each([
+    ['apps/web/overlays/prod', 'environments/prod', 1],
+    ['overlays/prod-acme', 'overlays/prod-globex', 2],
+  ])('%s and %s, each with a policy and a workload, give %i environments', (a, b, count) => {
+    const files = { ...overlay(a, pod('web'), deny()), ...overlay(b, pod('cache'), deny()) }
+    expect(Object.keys(propose(files))).toHaveLength(count)
+  })
+
+  it.each([
+    ['stay apart from an application with its own policy', [service('wiki')], 2],
+    ['are joined with a directory of policies', [], 1],
+    [
+      'are joined with an application that names the namespace default',
+      [{ ...service('wiki'), metadata: { name: 'wiki', namespace: 'default' } }],
+      1,
+    ],
+  ])('without a namespace %s', (_, own, count) => {
+    const policy = object('networking.k8s.io/v1 NetworkPolicy', 'deny', { podSelector: {} })
+    const files = {
+      ...overlay('apps/web/overlays/prod', service('web')),
+      ...overlay('tools/wiki/prod'),
+      'tools/wiki/prod/all.yaml': [policy, ...own],
+    }
+    expect(Object.keys(propose(files))).toHaveLength(count)
+  })
+
+  it.each([
+    ['web/small/prod', 'web/large/prod', pod('web', 'other')],
+    ['prod/eu-west-1', 'prod/us-east-1', pod('api')],
+  ])("%s and %s each get the stage's policies, and stay apart", (a, b, other) => {
+    const files = {
+      ...overlay(a, pod('web')),
+      ...overlay(b, other),
+      ...overlay('infra/policies/overlays/prod', deny()),
+    }
+    expect(Object.values(propose(files)).sort()).toEqual(
+      [a, b].sort().map((one) => `infra/policies/overlays/prod ${one}`),
+    )
+  })
+
+  it.each([
+    ['prod-eu prod-us', 'prod-eu prod-us', ['prod-eu', 'prod-us']],
+    ['prod-acme prod-globex', 'prod-acme prod-globex', ['prod-acme', 'prod-globex']],
+    ['prod/eu prod/us', 'prod/eu prod/us', ['prod/eu', 'prod/us']],
+    ['prod-acme prod-globex', 'prod-acme', ['prod-acme']],
+    ['prod-acme', 'prod-acme prod-globex', ['prod-acme']],
+    ['prod-eu', 'prod-us', []],
+  ])('the overlays %s get the policies of their own site among %s', (sites, sitesWithPolicies, joined) => {
+    const files = Object.assign(
+      {},
+      ...sites.split(' ').map((site) => overlay(`apps/web/overlays/${site}`, pod('web', site))),
+      ...sitesWithPolicies.split(' ').map((site) => overlay(`environments/${site}`, deny())),
+    )
+    const groups = Object.values(propose(files)).filter((sources) => sources.includes(' '))
+    expect(groups.sort()).toEqual(joined.map((site) => `apps/web/overlays/${site} environments/${site}`))
+  })
+
   it('two that define an object differently each get the others that they refer to', () => {
     const ingress = object('networking.k8s.io/v1 Ingress', 'web', {
       defaultBackend: { service: { name: 'db', port: { number: 80 } } },

@@ -7,6 +7,7 @@ import { type IngressOptions, type Input, InputError, type ManifestFile, type Sk
 import { type InternalInput, optionsOfControllerFlags } from '@kubewire/analysis/internal'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import ignore from 'ignore'
+import { DownloadError } from '../downloads.ts'
 import type { ReadHooks } from '../files/find-files.ts'
 import { renderAndDecode } from '../files/load-files.ts'
 import { findUnresolvedVariables } from '../gitops/flux-variables.ts'
@@ -14,8 +15,8 @@ import { escapeCommas, type Release } from '../gitops/release.ts'
 import { findKustomizationFile } from '../kustomizations.ts'
 import { createKustomizer } from '../kustomize/kustomizer.ts'
 import { isChart, isDirectory } from '../read-file.ts'
-import type { RenderedTree } from '../repository/release-renderer.ts'
 import { renderSources } from '../repository/render-repository.ts'
+import type { RenderedTree } from '../repository/rendered-tree.ts'
 import type { Repository } from '../repository/repository.ts'
 import { scanDirectory } from '../repository/scan-directory.ts'
 import { createWorkspace } from '../workspace.ts'
@@ -69,7 +70,7 @@ export function buildExclusionFilter(
 /**
  * Renders the environment's sources, and the Flux and Argo CD objects in them.
  *
- * @throws InputError when a declared source does not exist or does not render. A chart that fails for lack of a
+ * @throws InputError when a download fails, or a declared source does not exist or does not render. A chart that fails for lack of a
  * dependency, and a Flux or Argo CD object that fails, are listed in the result's `skipped` instead.
  */
 export function loadEnvironment(
@@ -127,9 +128,9 @@ export function loadEnvironment(
       podCidrs: environment.networks?.pods ?? [],
     }
   } catch (error) {
-    throw error instanceof InputError
-      ? new InputError(`environment ${environment.name}: ${error.message}`, { cause: error })
-      : error
+    if (!(error instanceof InputError)) throw error
+    const ErrorClass = error instanceof DownloadError ? DownloadError : InputError
+    throw new ErrorClass(`environment ${environment.name}: ${error.message}`, { cause: error })
   } finally {
     workspace.close()
   }

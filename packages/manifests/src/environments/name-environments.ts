@@ -1,7 +1,7 @@
 // Names the environments that propose-environments.ts proposes for kubewire.yaml. For example, `overlays/dev` and
 // `overlays/prod` become `dev` and `prod`.
 
-import { compareText } from '@kubewire/kube-model'
+import { compareText, deepEqual } from '@kubewire/kube-model'
 import { pathOfSource } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { findStage, isStageName } from './directory-names.ts'
@@ -10,7 +10,20 @@ type Sources = readonly EnvironmentSource[]
 
 /** Names each group of sources by the shortest unique suffix of its path. If no suffix is unique, a number is appended. */
 export function buildNamedEnvironments(groups: readonly Sources[]): ProjectSettings['environments'] {
-  const nameParts = groups.map((sources) => namePartsOfGroup(sources, groups))
+  const shortParts = groups.map((sources) => namePartsOfGroup(sources, groups))
+  // The profiles of one stage differ only in the middle of their paths.
+  const nameParts = shortParts.map((parts, index) => {
+    const namesakes = groups.filter((_, at) => at !== index && deepEqual(shortParts[at], parts))
+    const taken = new Set(
+      namesakes
+        .flat()
+        .filter((source) => !groups[index]?.includes(source))
+        .flatMap(namePartsOf),
+    )
+    const own = (groups[index] ?? []).filter((source) => !namesakes.flat().includes(source)).map(namePartsOf)
+    const profile = own[0]?.find((part) => !taken.has(part) && own.every((other) => other.includes(part)))
+    return namesakes.length === 0 || profile === undefined ? parts : parts.toSpliced(-1, 0, profile)
+  })
   const entries = groups.map((sources, index) => {
     const parts = nameParts[index] ?? []
     const name = shortestUniqueSuffix(parts, nameParts) ?? `${suffixOf(parts, 1)}-${index + 1}`

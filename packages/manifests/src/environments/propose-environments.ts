@@ -358,7 +358,7 @@ function findTopLevelCandidates(
  * there. Without `recurse` or a kustomization, Argo CD reads no subdirectory, so an Application in a subdirectory does
  * not deploy itself.
  */
-function bootstrappedPath(root: string, release: Release, manifest: string): string | undefined {
+export function bootstrappedPath(root: string, release: Release, manifest: string): string | undefined {
   const path = resolveReleaseSource({ root }, release)
   if (path === undefined || !isInside(resolve(manifest), path) || isChart(path)) return undefined
   const readsSubdirectories = release.isRecursive || findKustomizationFile(path) !== undefined

@@ -165,7 +165,7 @@ describe('a kustomization that is named', () => {
       { ...files, 'app/kustomization.yaml': 'helmCharts: [{name: a, repo: "https://charts.test"}]' },
       named,
     )
-    expect([found.skipSummaries, found.runs[0].fields.helmCharts.length]).toEqual([[], 1])
+    expect([found.skipSummaries, found.runs.at(-1).fields.helmCharts.length]).toEqual([[], 1])
   })
 })
 

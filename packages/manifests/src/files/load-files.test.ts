@@ -55,6 +55,7 @@ it('an object that the API server refuses is a problem, also if it is the only o
 it.each([
   [{}, true, /repository, found none$/],
   [{ 'notes.yaml': 'a: 1' }, true, /found none; .*notes\.yaml/],
+  [{ 'notes.yaml': 'a: 1\nspec: [' }, true, /found none; .*notes\.yaml:2:\d+: error: .*expected YAML/],
   [{ 'apps/a.yaml': service('a') }, false, /found none; -R/],
 ])('%j with -R %s is an error that says why', (files, recursive, message) => {
   expect(() => load(files, { recursive })).toThrow(

@@ -13,6 +13,7 @@ import {
 import { workloadKinds } from '@kubewire/kube-model/infer'
 import { checkShape, checkStoredShape, type UnknownField } from '@kubewire/kube-model/internal/api'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
+import { fieldsOf, nonEmptyFields, type UnvalidatedFields } from '../fields.ts'
 
 /**
  * Checks an object against its kind's schema. The result has a copy of the object, its type errors (`misfits`) and its
@@ -20,10 +21,10 @@ import type { ManifestObject } from '@kubewire/kube-model/manifest'
  *
  * Custom kinds have no schema here, so only some of their fields are checked, and none counts as unknown. In a custom
  * workload, such as an Argo Rollout, `metadata`, `replicas` and `template` are checked as a Deployment's, and the copy
- * omits `status` and the rest of `spec`. In any other kind, only `metadata` is checked, as a Namespace's.
+ * keeps `workloadRef`, but omits `status` and the rest of `spec`. In any other kind, only `metadata` is checked, as a Namespace's.
  */
 function checkAgainstKindSchema(object: KubeObject): ReturnType<typeof checkShape> {
-  const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
+  const { kind = '', spec } = object as KubeObject & { readonly spec?: UnvalidatedFields }
   const version = builtInApiVersions.get(kind)
   if (version !== undefined) {
     // A schema's name begins with the first label of its API group, as in `networking.Ingress`.
@@ -36,8 +37,15 @@ function checkAgainstKindSchema(object: KubeObject): ReturnType<typeof checkShap
     const checked = checkShape({ metadata } as never, 'core.Namespace')
     return { object: { ...rest, ...checked.object } as never, misfits: checked.misfits, unknown: [] }
   }
-  const workload = { ...object, spec: { replicas: spec?.replicas, template: spec?.template }, status: undefined }
-  return { ...checkShape(workload as never, 'apps.Deployment'), unknown: [] }
+  const workload = {
+    ...object,
+    spec: { replicas: spec?.['replicas'], template: spec?.['template'] },
+    status: undefined,
+  }
+  const { object: copy, misfits } = checkShape(workload as never, 'apps.Deployment')
+  const workloadRef = nonEmptyFields(fieldsOf(spec?.['workloadRef']))
+  const kept = workloadRef && { spec: { ...fieldsOf(copy['spec']), workloadRef } }
+  return { object: { ...copy, ...kept } as never, misfits, unknown: [] }
 }
 
 /**

@@ -1,7 +1,8 @@
 import { explain } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
-import { argoApplication, helmRelease, object } from '../fixtures/objects.ts'
+import { argoApplication, fluxKustomization, helmRelease, object } from '../fixtures/objects.ts'
 import { withTempRepository } from '../fixtures/repository.ts'
+import { isInstalled } from '../workspace.ts'
 import { loadFiles } from './load-files.ts'
 
 const site = `
@@ -22,6 +23,7 @@ const flux = (spec = {}, chart = 'ingress-nginx') =>
   helmRelease({ chart: { spec: { chart, sourceRef: { kind: 'HelmRepository', name: 'far' } } }, ...spec })
 const argo = (helm) =>
   argoApplication({ path: undefined, chart: 'ingress-nginx', repoURL: 'https://charts.invalid', helm })
+const withValuesFile = argo({ valueFiles: ['$values/values.yaml'] })
 const valuesFrom = [{ kind: 'ConfigMap', name: 'values' }]
 const values = (data) => ({ ...object('v1 ConfigMap', 'values', undefined), data: { 'values.yaml': data } })
 
@@ -36,6 +38,9 @@ it.each([
     { 'a.yaml': flux({ valuesFrom }), 'b.yaml': values(JSON.stringify(local)) },
     'fails',
   ],
+  ['two definitions of a HelmRelease', { 'a.yaml': flux(), 'b.yaml': flux({ values: local }) }, 'unknown'],
+  ['a values file', { 'a.yaml': withValuesFile, 'values.yaml': 'controller: {}' }, 'unknown'],
+  ['a values file that keeps the address', { 'a.yaml': withValuesFile, 'values.yaml': JSON.stringify(local) }, 'fails'],
   ['an Application', { 'a.yaml': argo({}) }, 'unknown'],
   ['an Application that keeps the address', { 'a.yaml': argo({ valuesObject: local }) }, 'fails'],
 ])('gives the same verdict with and without recursion beside %s', async (_, files, wanted) => {
@@ -58,29 +63,54 @@ const patchOf = (values) => helmRelease({ chart: undefined, values })
 const kustomization = (patch) => JSON.stringify({ resources: ['a.yaml'], patches: [patch] })
 const patchFile = (values) => ({ 'kustomization.yaml': kustomization({ path: 'b.yaml' }), 'b.yaml': patchOf(values) })
 
-it.each([
-  ['without recursion, which applies no patch', patchFile(scoped(false)), false, 'reaches'],
-  ['with recursion', {}, true, 'fails'],
-  ['a private external IP without recursion', { 'a.yaml': flux({ values: atPrivateIp }) }, false, 'reaches'],
-])('trusts an internal load balancer only in a release that is followed: %s', async (_, files, recursive, wanted) => {
-  const open = `${site.replace(/, annotations: \{.*?\}/, '')}---
+const open = `${site.replace(/, annotations: \{.*?\}/, '')}---
 apiVersion: v1
 kind: Pod
 metadata: {name: web, labels: {app: web}}
 spec: {containers: [{name: web, image: web, ports: [{containerPort: 80}]}]}
 `
-  const input = withTempRepository({ 'a.yaml': internal, ...files, 'site.yaml': open }, (root) =>
-    loadFiles({ filename: [root], recursive }),
+const question = { from: '203.0.113.9', to: 'http://web.example.org/' }
+const patching = (...patches) => ({ 'b.yaml': fluxKustomization({ path: './elsewhere', patches }) })
+const removal = '- {op: remove, path: /spec/values}'
+
+it.each([
+  ['no patch', {}, 'fails'],
+  ['a private external IP', { 'a.yaml': flux({ values: atPrivateIp }) }, 'unknown'],
+  ['a patch of an unrendered Kustomization', patching({ target: { kind: 'HelmRelease' }, patch: removal }), 'unknown'],
+  ['a patch for any kind', patching({ target: { labelSelector: 'a=b' }, patch: removal }), 'unknown'],
+  ['a patch without a target', patching({ patch: JSON.stringify(patchOf(scoped(false))) }), 'unknown'],
+  ['a patch for another kind', patching({ target: { kind: 'Deployment' }, patch: removal }), 'fails'],
+  ['a patch for another release', patching({ target: { kind: 'HelmRelease', name: 'db' }, patch: removal }), 'fails'],
+])('gives an internal load balancer one verdict with and without recursion: %s', async (_, files, wanted) => {
+  const inputs = withTempRepository({ 'a.yaml': internal, ...files, 'site.yaml': open }, (root) =>
+    [true, false].map((recursive) => loadFiles({ filename: [root], recursive })),
   )
-  expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe(wanted)
+  for (const input of inputs) {
+    expect((await explain(input, question)).verdict).toBe(wanted)
+    expect((await explain(input, question, { private: ['nginx'] })).verdict).toBe('fails')
+  }
 })
 
-it('still doubts an allow list if a patch changes the Service of a public release', async () => {
-  const input = withTempRepository({ 'a.yaml': flux(), ...patchFile(scoped(false)), 'site.yaml': site }, (root) =>
-    loadFiles({ filename: [root] }),
+it.each([
+  ['b.yaml', patchOf(scoped(false))],
+  ['kustomization.yaml', kustomization({ path: 'b.yaml' })],
+])('doubts an internal load balancer if the patch in %s is named as a file', async (name, text) => {
+  const files = { 'a.yaml': internal, [name]: text, 'site.yaml': open }
+  const input = withTempRepository(files, (root) =>
+    loadFiles({ filename: Object.keys(files).map((file) => `${root}/${file}`) }),
   )
-  expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe('unknown')
+  expect((await explain(input, question)).verdict).toBe('unknown')
 })
+
+it.runIf(isInstalled('kubectl'))(
+  'still doubts an allow list if a patch changes the Service of a public release',
+  async () => {
+    const input = withTempRepository({ 'a.yaml': flux(), ...patchFile(scoped(false)), 'site.yaml': site }, (root) =>
+      loadFiles({ filename: [root] }),
+    )
+    expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe('unknown')
+  },
+)
 
 const hostname = { 'external-dns.alpha.kubernetes.io/hostname': 'web.example.org' }
 const passthrough = site.replace('annotations: {', "$&nginx.ingress.kubernetes.io/ssl-passthrough: 'true', ")

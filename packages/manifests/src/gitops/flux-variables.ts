@@ -41,6 +41,18 @@ export function substituteVariables(
     .join('')
 }
 
+/** Returns the substitution for a release's output. What Flux has `escaped` in the release's values stays literal. */
+export function createSubstitution(
+  { variables, helm }: Release,
+  userVariables: Release['variables'],
+  escaped: ReadonlySet<string>,
+): (text: string) => string {
+  const applied = Object.entries(userVariables ?? {}).filter(
+    ([name]) => !escaped.has(name) || !helm?.values.some((text) => text.includes(`\${${name}`)),
+  )
+  return (text) => substituteVariables(text, variables, Object.fromEntries(applied))
+}
+
 /**
  * Replaces each `${…}` for which `expand` returns a text, the innermost first. Outside of them, Flux's escape `$$`
  * becomes `escaped`, so `$${name}` is no variable.

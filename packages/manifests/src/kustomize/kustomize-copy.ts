@@ -2,9 +2,11 @@
 // a Flux or Argo CD object sets, or to omit remote parts: the resources and charts that kustomize would download.
 
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
-import { fieldsOf, listOf, type UnvalidatedFields } from '../fields.ts'
+import { DownloadError, startPull } from '../downloads.ts'
+import { fieldsOf, listOf, textOf, type UnvalidatedFields } from '../fields.ts'
+import { unpackChart } from '../helm/chart-files.ts'
 import { isInside, type Kustomization } from '../kustomizations.ts'
 import { isDirectory } from '../read-file.ts'
 import { type KustomizeOptions, startKustomize, type WaitForOutput } from '../render.ts'
@@ -56,15 +58,57 @@ export function startCopy(
     else if (kustomization === editedKustomization) writeFileSync(target, JSON.stringify(kustomization.fields))
     else copyInto(copy, kustomization.file)
   }
-  const waitForOutput = startKustomize(workspace, directory, join(copy, resolve(directory)), kustomizeOptions)
+  const downloads = kustomizeOptions.allowsDownloads
+    ? kustomizations.flatMap((kustomization) => startChartDownloads(workspace, kustomization, copy))
+    : []
+  const start = (): WaitForOutput => {
+    for (const waitForChart of downloads) waitForChart()
+    return startKustomize(workspace, directory, join(copy, resolve(directory)), kustomizeOptions)
+  }
+  // Waiting for a download here would keep the other releases from starting theirs.
+  let waitForOutput = downloads.length === 0 ? start() : undefined
   return () => {
+    waitForOutput ??= start()
     try {
       return waitForOutput()
     } catch (error) {
+      if (!(error instanceof InputError)) throw error
       // Show the original paths in the message.
-      throw error instanceof InputError ? new InputError(error.message.replaceAll(copy, '')) : error
+      const message = error.message.replaceAll(copy, '')
+      throw isFailedDownload(plan, message) ? new DownloadError(message) : new InputError(message)
     }
   }
+}
+
+/**
+ * Starts downloading the remote charts of a kustomization, which kustomize would pull again for each rendering. Each
+ * result waits for a chart, and puts it where kustomize looks for it in `copy`. A chart that needs further options of
+ * `helm pull`, or whose place is outside the copy, is left to kustomize.
+ */
+function startChartDownloads(
+  workspace: Workspace,
+  { fields, remoteCharts }: Kustomization,
+  copy: string,
+): readonly (() => void)[] {
+  const { configHome, chartHome = '' } = fieldsOf(fields['helmGlobals'])
+  if (configHome !== undefined || isAbsolute(String(chartHome))) return []
+  return remoteCharts.flatMap(({ entry, path }) => {
+    const { name, repo, version, devel } = fieldsOf(entry)
+    if (devel || (version !== undefined && textOf(version) === undefined)) return []
+    const address = String(repo).startsWith('oci://')
+      ? { chart: `${String(repo).replace(/\/$/, '')}/${name}` }
+      : { chart: String(name), repo: String(repo) }
+    const waitForArchive = startPull(workspace, { ...address, version: textOf(version) })
+    return () => {
+      if (!isDirectory(join(copy, path))) unpackChart(waitForArchive(), join(copy, path))
+    }
+  })
+}
+
+/** kustomize tells only in its message what failed. It quotes the URL of a resource, or the command for a chart. */
+function isFailedDownload({ kustomizations, kustomizeOptions }: CopyPlan, message: string): boolean {
+  const urls = kustomizations.flatMap(({ remoteRefs }) => remoteRefs.filter((ref) => !ref.startsWith('chart ')))
+  return kustomizeOptions.allowsDownloads && [...urls, ' pull --untar '].some((text) => message.includes(text))
 }
 
 /** Starts rendering a copy without the remote parts. If that fails on patches for those parts, it is retried. */

@@ -84,12 +84,15 @@ it('edits do not hide a kustomization that does not parse', () => {
   expect(runs[0].target).toBe(join(root, 'app'))
 })
 
+// kustomize itself downloads a chart with `devel`.
+const develChart = { name: 'c', repo: 'https://charts.test', devel: true }
+
 it.each([
   [false, ['a.yaml'], [], { GIT_ALLOW_PROTOCOL: 'none' }],
-  [true, ['a.yaml', remote], [{ name: 'c', repo: 'https://charts.test' }], {}],
+  [true, ['a.yaml', remote], [develChart], {}],
 ])('with downloads %s, kubectl gets %j', (allowsDownloads, resources, helmCharts, env) => {
   const { root, start, runs } = scene(
-    { [top]: { resources: ['a.yaml', remote], helmCharts: [{ name: 'c', repo: 'https://charts.test' }] } },
+    { [top]: { resources: ['a.yaml', remote], helmCharts: [develChart] } },
     { allowsDownloads },
   )
   expect(start().omittedRemotes.map(({ remoteRef }) => remoteRef)).toEqual(allowsDownloads ? [] : [remote, 'chart c'])

@@ -1,15 +1,15 @@
 // Provides the dependencies that are not in a chart's `charts` directory. Helm fails without them, and few repositories
 // commit them. They are added to a copy of the chart, or removed from it if they may not be downloaded.
 // Source: `Manager.Build` of Helm, which Argo CD runs, and `DependencyManager.Build` of Flux's source-controller.
-import { cpSync, existsSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { InputError, type Skipped } from '@kubewire/analysis'
 import { leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
+import { DownloadError, startDownload, type WaitForArchive } from '../downloads.ts'
 import { fieldsOf, listOf, textOf, type UnvalidatedFields } from '../fields.ts'
 import { readChartTexts } from '../helm/chart-files.ts'
 import { isInside } from '../kustomizations.ts'
 import { isChart, isDirectory, readFileText } from '../read-file.ts'
-import { startProgram } from '../render.ts'
 import type { Workspace } from '../workspace.ts'
 
 /** An entry of `dependencies` in Chart.yaml. */
@@ -89,39 +89,40 @@ export function removeDependencies(copy: string, removed: readonly ChartDependen
 }
 
 /**
- * Starts downloading dependencies in their locked versions. The result waits for the directory that has their archives.
+ * Starts downloading a dependency of `chart` in its locked version.
  *
  * `helm dependency build` would require a `helm repo add` for each repository. So `helm dependency update` runs on an
- * empty chart, whose dependencies allow only the locked versions. Errors name `chart`.
+ * empty chart, whose only dependency allows only the locked version.
  */
 export function startDependencyDownload(
   workspace: Workspace,
   chart: string,
-  remote: readonly ChartDependency[],
-): () => string {
-  const dependencies = remote.map(({ name, fields: { repository, version }, lockedVersion }, at) => {
-    if (textOf(repository)?.startsWith('file://') !== false)
-      throw new InputError(`the dependency ${name} of ${chart} is not a chart in this repository`)
-    return { name, alias: `dependency-${at}`, repository, version: narrowToLock(String(version ?? '*'), lockedVersion) }
-  })
-  return workspace.once(['dependencies', chart, dependencies], () => {
-    const stub = workspace.createTempDirectory()
+  { name, fields, lockedVersion }: ChartDependency,
+): WaitForArchive {
+  const repository = textOf(fields['repository'])
+  if (repository?.startsWith('file://') !== false)
+    throw new InputError(`the dependency ${name} of ${chart} is not a chart in this repository`)
+  const version = narrowToLock(String(fields['version'] ?? '*'), lockedVersion)
+  const waitForArchive = startDownload(workspace, { chart: name, repo: repository, version }, (directory) => {
+    const stub = join(directory, 'chart')
+    mkdirSync(stub)
+    const dependencies = [{ name, repository, version }]
     const metadata = { apiVersion: 'v2', name: 'dependencies', version: '0.0.0', dependencies }
     writeFileSync(join(stub, 'Chart.yaml'), JSON.stringify(metadata))
     // Parallel runs would overwrite each other's index files in a shared cache.
-    const env = { HELM_REPOSITORY_CACHE: workspace.createTempDirectory() }
-    const waitForHelm = startProgram(workspace, chart, 'helm', ['dependency', 'update', stub], env)
-    return () => {
-      try {
-        waitForHelm()
-      } catch (error) {
-        const mayBeStale = remote.some(({ lockedVersion }) => lockedVersion) && /valid version/.test(String(error))
-        if (!(error instanceof InputError) || !mayBeStale) throw error
-        throw new InputError(`${error.message} If its lock file is out of date, run helm dependency update.`)
-      }
-      return join(stub, 'charts')
-    }
+    const env = { HELM_REPOSITORY_CACHE: join(directory, 'cache') }
+    return { args: ['dependency', 'update', stub], destination: join(stub, 'charts'), env }
   })
+  return () => {
+    try {
+      return waitForArchive()
+    } catch (error) {
+      if (!(error instanceof DownloadError)) throw error
+      const mayBeStale = lockedVersion !== undefined && /valid version/.test(error.message)
+      const advice = mayBeStale ? ' If its lock file is out of date, run helm dependency update.' : ''
+      throw new DownloadError(`cannot download a dependency of ${chart}: ${error.message}${advice}`)
+    }
+  }
 }
 
 /** Returns a constraint that only the locked version meets, and none if that is outside the `declared` range. */

@@ -18,6 +18,8 @@ const addressKeys = [
   'use-proxy-protocol',
 ]
 
+const defaultClassKey = 'ingressclass.kubernetes.io/is-default-class'
+
 const ownFlags = [
   'controller-class',
   'ingress-class',
@@ -26,6 +28,12 @@ const ownFlags = [
   'watch-namespace',
   'enable-ssl-passthrough',
 ]
+
+/** Without its repository, a HelmRelease still names the chart, or else the OCIRepository. */
+export function chartNameOf({ remoteChart, sourceDescription = '' }: Release): string {
+  const source = remoteChart?.chart ?? sourceDescription.replace(/^ of \w+ /, '').split(' ')[0]
+  return source?.split('/').at(-1) ?? ''
+}
 
 /**
  * Returns undefined for another chart, and `unreadable` if the values cannot be read or a patch may override them.
@@ -36,10 +44,8 @@ export function readControllerValues(
   release: Release,
   valueTexts: readonly string[] | undefined,
 ): InternalSkipped['controller'] {
-  const { helm, remoteChart, sourceDescription = '', postRenderers = [], path, whyNotRenderable } = release
-  // Without its repository, a HelmRelease still names the chart, or else the OCIRepository.
-  const source = remoteChart?.chart ?? sourceDescription.replace(/^ of \w+ /, '').split(' ')[0]
-  const chart = ingressCharts.find((name) => source?.split('/').at(-1) === name)
+  const { helm, postRenderers = [], path, whyNotRenderable } = release
+  const chart = ingressCharts.find((name) => chartNameOf(release) === name)
   if (chart === undefined) return undefined
   if (!helm || !valueTexts || path !== undefined || whyNotRenderable !== undefined) return 'unreadable'
   const values = mergeHelmValues([
@@ -64,21 +70,27 @@ export function readControllerValues(
   return {
     chart,
     classNames: isOn(resource) ? [textOf(resource['name']) ?? 'nginx', ...stringsOf(resource['aliases'])] : [],
-    isDefaultClass: isOn(resource) && resource['default'] === true,
-    sharesGateways: gateway['enabled'] === true && isEmpty(gateway['serviceType']),
-    usesHostPorts: controller['hostNetwork'] === true || fieldsOf(controller['hostPort'])['enabled'] === true,
+    isDefaultClass:
+      isOn(resource) && (isSet(resource['default']) || textsOf(resource['annotations'])[defaultClassKey] === 'true'),
+    sharesGateways: isSet(gateway['enabled']) && isEmpty(gateway['serviceType']),
+    usesHostPorts: isSet(controller['hostNetwork']) || isSet(fieldsOf(controller['hostPort'])['enabled']),
     flags: flagsOf(controller, namespace),
     config: textsOf(controller['config'], addressKeys),
     allowList: (textOf(fieldsOf(controller['config'])['whitelist-source-range']) ?? '').split(/[\s,]+/).filter(Boolean),
     isCustomized:
       Object.entries(textsOf(controller['config'])).some(([key, text]) => key.endsWith('snippet') && text !== '') ||
       !isEmpty(fieldsOf(controller['customTemplate'])['configMapName']) ||
+      // The chart of ingress-nginx leaves its ConfigMap in the release's namespace.
+      (chart === 'ingress-nginx' && (textOf(controller['configMapNamespace']) ?? namespace) !== namespace) ||
       'configmap' in fieldsOf(controller['extraArgs']),
     services: servicesOf(chart, fieldsOf(controller['service']), name, namespace),
   }
 }
 
-const isOn = ({ enabled = true }: UnvalidatedFields): boolean => Boolean(enabled)
+/** The condition of a template, for which any text is true. */
+const isSet = (value: unknown): boolean => !isEmpty(value)
+
+const isOn = ({ enabled = true }: UnvalidatedFields): boolean => isSet(enabled)
 
 /** Converts an argument of `--set` to a values file. An index becomes a key, so a list becomes a mapping. */
 function layerOf(pair: string, decode: (text: string) => unknown): string {
@@ -99,6 +111,8 @@ function textsOf(mapping: unknown, keys?: readonly string[]): { readonly [key: s
 
 function flagsOf(controller: UnvalidatedFields, namespace: string): { readonly [name: string]: string } {
   const scope = fieldsOf(controller['scope'])
+  // A variable may become false, and the controller then serves every namespace.
+  const isScoped = isSet(scope['enabled']) && !String(scope['enabled']).includes('${')
   // The charts pass a flag without a value for an empty string or null.
   const extra = Object.entries(fieldsOf(controller['extraArgs']))
     .filter(([name]) => ownFlags.includes(name))
@@ -107,9 +121,9 @@ function flagsOf(controller: UnvalidatedFields, namespace: string): { readonly [
     'controller-class':
       textOf(fieldsOf(controller['ingressClassResource'])['controllerValue']) ?? 'k8s.io/ingress-nginx',
     'ingress-class': textOf(controller['ingressClass']) ?? 'nginx',
-    'ingress-class-by-name': String(controller['ingressClassByName'] === true),
-    'watch-ingress-without-class': String(controller['watchIngressWithoutClass'] === true),
-    ...(scope['enabled'] === true && { 'watch-namespace': textOf(scope['namespace']) ?? namespace }),
+    'ingress-class-by-name': String(isSet(controller['ingressClassByName'])),
+    'watch-ingress-without-class': String(isSet(controller['watchIngressWithoutClass'])),
+    ...(isScoped && { 'watch-namespace': textOf(scope['namespace']) ?? namespace }),
     ...Object.fromEntries(extra),
   }
 }
@@ -118,7 +132,13 @@ function servicesOf(chart: string, values: UnvalidatedFields, name: string, name
   if (!isOn(values)) return []
   const internal = fieldsOf(values['internal'])
   // The chart of ingress-nginx creates it only with annotations.
-  const hasInternal = internal['enabled'] === true && (chart === 'ingress-ts' || !isEmpty(internal['annotations']))
+  const hasInternal = isSet(internal['enabled']) && (chart === 'ingress-ts' || !isEmpty(internal['annotations']))
+  const portOf = (own: UnvalidatedFields, targetPort: string, key: string, port: number) => {
+    // Only in the chart of ingress-ts does the internal Service have switches of its own.
+    const enabled = (chart === 'ingress-ts' ? own[key] : undefined) ?? values[key]
+    const given = fieldsOf(own['ports'])[targetPort] ?? fieldsOf(values['ports'])[targetPort]
+    return isOn({ enabled }) ? [{ port: Number(given) || port, targetPort }] : []
+  }
   const build = (own: UnvalidatedFields, suffix: string): Service => ({
     kind: 'Service',
     metadata: { name: name + suffix, namespace, annotations: textsOf(own['annotations']) },
@@ -132,7 +152,7 @@ function servicesOf(chart: string, values: UnvalidatedFields, name: string, name
       ...(own['allocateLoadBalancerNodePorts'] === false && { allocateLoadBalancerNodePorts: false }),
       externalIPs: stringsOf(own['externalIPs']),
       loadBalancerSourceRanges: stringsOf(own['loadBalancerSourceRanges']),
-      ports: [{ port: 80 }, { port: 443 }],
+      ports: [...portOf(own, 'http', 'enableHttp', 80), ...portOf(own, 'https', 'enableHttps', 443)],
     },
     // In the status, an address only confirms a private name. Home routers often forward public traffic to it.
     status: { loadBalancer: { ingress: stringsOf(textOf(own['loadBalancerIP'])).map((ip) => ({ ip })) } },

@@ -1,9 +1,10 @@
 // Puts a chart on disk as it would be deployed: downloaded, or copied and modified. The repository stays unchanged.
 
-import { cpSync, readdirSync, rmSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { cpSync, rmSync } from 'node:fs'
+import { basename, join, relative, resolve } from 'node:path'
+import { startPull } from '../downloads.ts'
 import type { Release } from '../gitops/release.ts'
-import { type ChartOnDisk, startProgram } from '../render.ts'
+import type { ChartOnDisk } from '../render.ts'
 import { copyChart } from '../templating/copy-chart.ts'
 import type { Workspace } from '../workspace.ts'
 import {
@@ -36,19 +37,8 @@ export function startChartDownload(
   workspace: Workspace,
   remoteChart: NonNullable<Release['remoteChart']>,
 ): PendingChart {
-  const { chart, repo, version } = remoteChart
-  const { directory, waitForHelm } = workspace.once(['pull', chart, repo, version], () => {
-    const destination = workspace.createTempDirectory()
-    const flags = [...(repo ? [`--repo=${repo}`] : []), ...(version ? [`--version=${version}`] : [])]
-    const args = ['pull', `--destination=${destination}`, ...flags, '--', chart]
-    return { directory: destination, waitForHelm: startProgram(workspace, `chart ${chart}`, 'helm', args) }
-  })
-  const waitForChart = (): ChartOnDisk => {
-    waitForHelm()
-    const [archive = ''] = readdirSync(directory)
-    return { chart: join(directory, archive), remoteChart }
-  }
-  return { isDownloading: true, waitForChart }
+  const waitForArchive = startPull(workspace, remoteChart)
+  return { isDownloading: true, waitForChart: () => ({ chart: waitForArchive(), remoteChart }) }
 }
 
 /** Starts applying `edits` to a copy of a chart. A chart without edits is used in place. */
@@ -57,20 +47,19 @@ export function startPreparingChart(workspace: Workspace, chart: string, edits: 
   if (dependencies.length === 0 && ignoredFiles.length === 0 && !dropsDefaults)
     return { isDownloading: false, waitForChart: () => ({ chart: resolve(chart) }) }
   const remote = dependencies.filter(({ localChartPath }) => localChartPath === undefined)
-  const waitForArchives =
-    allowsDownloads && remote.length > 0 ? startDependencyDownload(workspace, chart, remote) : undefined
+  const downloads = allowsDownloads ? remote.map((one) => startDependencyDownload(workspace, chart, one)) : []
   const createCopy = (): ChartOnDisk => {
-    const archives = waitForArchives?.()
+    const archives = downloads.map((waitForArchive) => waitForArchive())
     const copy = copyChart(workspace, chart)
     addLocalDependencies(copy, dependencies)
-    if (archives !== undefined) cpSync(archives, join(copy, 'charts'), { recursive: true })
-    else if (dependencies.length > 0) removeDependencies(copy, remote)
+    for (const archive of archives) cpSync(archive, join(copy, 'charts', basename(archive)))
+    if (archives.length === 0 && dependencies.length > 0) removeDependencies(copy, remote)
     const removed = [...ignoredFiles.map((file) => relative(chart, file)), ...(dropsDefaults ? ['values.yaml'] : [])]
     for (const path of removed) rmSync(join(copy, path), { force: true })
     return { chart: copy }
   }
   return {
-    isDownloading: waitForArchives !== undefined,
+    isDownloading: downloads.length > 0,
     waitForChart: () => workspace.once(['copy', resolve(chart), edits], createCopy),
   }
 }

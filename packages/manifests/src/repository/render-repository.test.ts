@@ -168,7 +168,7 @@ describe('if no kustomization renders', () => {
   })
 })
 
-it('without kubectl, the files of kustomizations are read as they are, and the other releases are followed', () => {
+it('without kubectl, a kustomization is an error and is not read, and the other releases are followed', () => {
   const files = {
     ...kustomized('apps'),
     'more/b.yaml': service('b'),
@@ -176,8 +176,8 @@ it('without kubectl, the files of kustomizations are read as they are, and the o
     'all.yaml': [fluxKustomization(), argoApplication({ path: 'more' }), helmRelease()],
   }
   expect(collectWithFakePrograms(files, {}, ['kubectl'])).toMatchObject({
-    services: 'apps default/web shop/b',
-    skipSummaries: [],
+    services: 'default/web shop/b',
+    problems: [{ code: 'CLI_NOT_RENDERED' }],
   })
 })
 

@@ -48,10 +48,13 @@ export interface ReleasePart {
   readonly waitForFile: () => ManifestFile
   /** The remote parts that are not rendered, such as a kustomization's remote base or a chart's dependency. */
   readonly skipped?: readonly Skipped[]
-  /** For a chart: waits for the rendering, and lists its template files with whether each produced output. */
-  readonly waitForTemplates?: () => NonNullable<Input['templates']>
-  /** For a chart: renders it as in clusters that serve further APIs. */
-  readonly renderGuarded?: () => readonly string[]
+  /** Set if it is a chart. */
+  readonly chart?: {
+    /** Waits for the rendering, and lists the template files with whether each produced output. */
+    readonly waitForTemplates: () => NonNullable<Input['templates']>
+    /** Renders the chart as in clusters that serve further APIs. */
+    readonly renderGuarded: () => readonly string[]
+  }
 }
 
 /**

@@ -104,11 +104,13 @@ export function startChartPart(repository: Repository, directory: string | undef
     readPaths,
     waitForFile,
     skipped,
-    waitForTemplates: () => listChartTemplates(inputPath, tree.directory, waitForHelm()),
-    renderGuarded: () =>
-      chart()
-        .renderGuarded()
-        .map((text) => postRenderers.reduce(postRender, text)),
+    chart: {
+      waitForTemplates: () => listChartTemplates(inputPath, tree.directory, waitForHelm()),
+      renderGuarded: () =>
+        chart()
+          .renderGuarded()
+          .map((text) => postRenderers.reduce(postRender, text)),
+    },
   }
 }
 

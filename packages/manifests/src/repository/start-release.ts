@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
-import { digestOf, leafDigests } from '@kubewire/analysis/internal'
+import { describeUnresolvedVariable, digestOf, leafDigests } from '@kubewire/analysis/internal'
 import { stringsOf, type UnvalidatedFields } from '../fields.ts'
 import { matchesGlob } from '../gitops/argo.ts'
 import { readArgoImageOverrides } from '../gitops/argo-overrides.ts'
@@ -66,6 +66,9 @@ export function startRelease(
   if (release.whyNotRenderable !== undefined) throw new InputError(release.whyNotRenderable)
   if (release.remoteChart !== undefined && !repository.allowsDownloads)
     throw new InputError('its chart is remote (see --allow-downloads)')
+  // Without its address there is no download that could fail.
+  const unresolved = describeUnresolvedVariable(JSON.stringify([release.remoteChart, release.chartDigest]))
+  if (unresolved !== undefined) throw new InputError(unresolved)
   if (release.remoteChart !== undefined) return [startChartPart(repository, undefined, release)]
   if (path === undefined) throw new InputError('its source is not in this repository')
   // A source that is a file is a packaged chart.

@@ -2,6 +2,7 @@
 // ignored, and take a protection with it.
 
 import { quoteFound } from '@kubewire/kube-model'
+import { nestedValuesOf } from '@kubewire/kube-model/internal'
 import { riskLevels } from './config-map/security.ts'
 import type { Annotation, Family } from './model/annotation.ts'
 
@@ -25,6 +26,9 @@ const annotationMembers: Members<Annotation<unknown>> = {
   difference: true,
 }
 
+/** The functions that are called on a family or an extension. On the wrong one of the two, they would never run. */
+const hookNames = ['resolve', 'render', 'transform']
+
 /** @throws Error if the family or one of its annotations is malformed */
 export function checkFamily(family: Family<unknown>): void {
   if (typeof family?.name !== 'string' || !Array.isArray(family.annotations) || typeof family.resolve !== 'function')
@@ -33,12 +37,30 @@ export function checkFamily(family: Family<unknown>): void {
   for (const annotation of family.annotations) checkAnnotation(annotation, family.name)
 }
 
-/** Allows the `known` members, and text such as a `description`. An instance of a class may also have state. */
+/**
+ * Allows the `known` members, and notes such as a `description`. An instance of a class may have any member. An object
+ * that has all known ones may also have methods, because none of those is misspelt.
+ */
 export function checkMembers(object: object, known: object, subject: string): void {
   if (Object.getPrototypeOf(object) !== Object.prototype) return
-  for (const [name, value] of Object.entries(object))
-    if (!Object.hasOwn(known, name) && typeof value !== 'string' && value !== undefined)
-      throw new Error(`${subject} has the unknown member ${name}; expected ${Object.keys(known).join(', ')}`)
+  const names = Object.keys(known)
+  const isComplete = names.every((name) => Reflect.get(object, name) !== undefined)
+  for (const [name, value] of Object.entries(object)) {
+    const isOwnMethod = isComplete && typeof value === 'function' && !hookNames.includes(name)
+    if (!names.includes(name) && !isOwnMethod && !isNote(value))
+      throw new Error(`${subject} has the unknown member ${name}; expected ${names.join(', ')}`)
+  }
+}
+
+/** Whether a value is data that cannot be meant for `protective`, `families` or a function. */
+function isNote(value: unknown): boolean {
+  const isData = (one: unknown): boolean =>
+    typeof one === 'object'
+      ? one === null || Array.isArray(one) || Object.getPrototypeOf(one) === Object.prototype
+      : one === undefined || typeof one === 'string' || typeof one === 'number'
+  return nestedValuesOf(value)
+    .values()
+    .every((one) => isData(one) && !Object.hasOwn(one ?? {}, 'protective'))
 }
 
 function checkAnnotation(annotation: Annotation<unknown>, familyName: string): void {

@@ -37,18 +37,42 @@ describe('An extension', () => {
     { name: 'that is async', made: () => Promise.reject(new Error('no list')), error: 'returns a promise' },
     { name: 'with an async family', made: () => ({ families: [Promise.reject(1)] }), error: 'returns a promise' },
     { name: 'that returns a list', made: () => [named('team')], error: 'expected an object' },
-    { name: 'that returns a family', made: () => named('team'), error: 'unknown member annotations' },
+    { name: 'that returns a family', made: () => named('team'), error: 'unknown member resolve' },
     { name: 'with a misspelt transform', made: () => ({ transfrom() {} }), error: 'unknown member transfrom' },
+    { name: 'with one family as family', made: () => ({ family: named('team') }), error: 'unknown member family' },
+    { name: 'with misspelt families', made: () => ({ familes: [named('team')] }), error: 'unknown member familes' },
+    { name: 'with promised familes', made: () => ({ familes: Promise.resolve([]) }), error: 'unknown member familes' },
     { name: 'with a misspelt render', made: withFamily({ rendre() {} }), error: 'unknown member rendre' },
     { name: 'with a misspelt protective', made: withAnnotation({ protected: true }), error: 'member protected' },
+    { name: 'with a nested protective', made: withAnnotation({ flags: { protective: true } }), error: 'member flags' },
+    {
+      name: 'with a protective family',
+      made: withFamily({ render() {}, protective: true }),
+      error: 'member protective',
+    },
+    {
+      name: 'with transform in a family',
+      made: withFamily({ render() {}, transform() {} }),
+      error: 'member transform',
+    },
+    {
+      name: 'with a family beside families and transform',
+      made: () => ({ families: [], transform() {}, family: named('team') }),
+      error: 'unknown member family',
+    },
     { name: 'with an unknown risk', made: withAnnotation({ risk: 'critical' }), error: 'expected one of Low' },
     { name: 'with a prefixed name', made: withAnnotation({ names: ['example.org/a'] }), error: 'without a prefix' },
     { name: 'with no annotation name', made: withAnnotation({ names: [] }), error: 'without a prefix' },
   ])('$name is rejected', ({ made, error }) => expect(() => createExtension(made)).toThrow(error))
 
-  it('may have members of its own that are text', () => {
-    const made = () => ({ ...withAnnotation({ risk: 'Critical', owner: 'tea' })(), version: '1.0' })
+  it('may have members of its own that are text, numbers, or lists and objects of those', () => {
+    const annotated = withAnnotation({ risk: 'Critical', owner: 'tea', default: 5, examples: ['a'] })
+    const made = () => ({ ...annotated(), version: 2, meta: { team: 'tea' } })
     expect(createExtension(made).families).toHaveLength(1)
+  })
+
+  it('may have a method of its own in a family that has render', () => {
+    expect(createExtension(withFamily({ render() {}, header() {} })).families).toHaveLength(1)
   })
 
   it('may be an instance of a class, whose transform survives a copy', () => {

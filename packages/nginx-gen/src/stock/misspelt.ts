@@ -2,7 +2,7 @@
 // warning, `fallback` says what happens instead.
 
 import { type Ingress, nearestWord, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
-import { misspeltOptionWarnings } from '@kubewire/kube-model/internal'
+import { misspeltOptionWarnings, type Optional } from '@kubewire/kube-model/internal'
 import { annotations } from '../read/annotations/registry.ts'
 import { retiredAnnotations } from '../read/annotations/retired.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
@@ -59,7 +59,7 @@ export const knownOptionNames: readonly string[] = [
 ]
 
 /** Warns about misspelled options, and a default certificate or backend that is not given as `namespace/name`. */
-export function optionProblems(options: Partial<ControllerOptions>): readonly Problem[] {
+export function optionProblems(options: Optional<ControllerOptions>): readonly Problem[] {
   const unqualified = (['defaultCertificate', 'defaultBackendService'] as const)
     .filter((name) => options[name] && !/^[^/]+\/[^/]+$/.test(options[name]))
     .map(

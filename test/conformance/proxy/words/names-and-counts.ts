@@ -1,15 +1,8 @@
 // chain-names, rule-counts, conntrack-sysctls, node-ip-detection, node-port-address-resolution: tables of one function.
 
-import {
-  buildRuleset,
-  countRules,
-  endpointChain,
-  nodePortAddresses,
-  proxyOptions,
-  serviceChains,
-} from '@kubewire/iptables-gen'
+import { buildRuleset, nodePortAddresses, proxyOptions } from '@kubewire/iptables-gen'
 import { detectNodeIps, nodeAddresses, withDefaults } from '@kubewire/iptables-gen/config'
-import { buildConntrackSysctls } from '@kubewire/iptables-gen/internal'
+import { buildConntrackSysctls, countRules, endpointChain, serviceChains } from '@kubewire/iptables-gen/internal'
 import { type Ip, type KubeObject, parseCidr, parseGoDuration, parseIp, snapshotOf } from '@kubewire/kube-model'
 import type { Checks } from './check.ts'
 import { pick } from './check.ts'

@@ -1,7 +1,8 @@
 // One family of the daemon on iptables in memory: what the word tests of syncs work with.
 
 import { createLog, fakeClock } from '@kubewire/daemon-kit'
-import { proxyOptions, type TrackedFlow } from '@kubewire/iptables-gen'
+import { proxyOptions } from '@kubewire/iptables-gen'
+import type { TrackedFlow } from '@kubewire/iptables-gen/internal'
 import { type EndpointSlice, type KubeObject, keyOf, parseCidr, type Service, snapshotOf } from '@kubewire/kube-model'
 import { createIptablesBackend } from '../../../../apps/kube-proxy-ts/src/kernel/iptables-backend.ts'
 import { createProxyMetrics } from '../../../../apps/kube-proxy-ts/src/metrics/metrics.ts'

@@ -1,6 +1,6 @@
 // conntrack-when-it-runs: when tracked flows are looked at, and which go.
 
-import type { TrackedFlow } from '@kubewire/iptables-gen'
+import type { TrackedFlow } from '@kubewire/iptables-gen/internal'
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Checks } from './check.ts'
 import { createProxierBench, type ProxierBench, pairOf } from './proxier-bench.ts'

@@ -1,6 +1,6 @@
 // service-change-tracker, endpointslice-change-tracker: events in words, on top of a base object.
 
-import { createServiceChanges, createSliceChanges } from '@kubewire/iptables-gen'
+import { createServiceChanges, createSliceChanges } from '@kubewire/iptables-gen/internal'
 import type { EndpointSlice, Service } from '@kubewire/kube-model'
 import type { Checks } from './check.ts'
 

@@ -2,8 +2,8 @@
 // a YAML test for `kubewire test`: it has Kubernetes objects, and steps that change them or assert on traffic.
 
 import { parseCidr } from '@kubewire/kube-model'
-import { privateEntries, sequenceOf } from '@kubewire/manifests/internal'
-import { ingressFlags } from '@kubewire/nginx-gen'
+import { privateEntries, reviewedEntries, sequenceOf } from '@kubewire/manifests/internal'
+import { ingressFlags } from '@kubewire/nginx-gen/internal'
 import * as v from 'valibot'
 import { boolean, dropBlankItems, lenientMapping, settingList, settingsByName, text } from './values.ts'
 
@@ -46,6 +46,7 @@ export const commonFileKeys = {
   // The settings that the remedy of an undecided answer can name.
   complete: boolean,
   private: privateEntries,
+  reviewed: reviewedEntries,
   podCidr,
   flags: v.pipe(
     settingList,

@@ -13,7 +13,6 @@
 // `remarkKeys` are keys for human readers, such as `note`.
 
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
-import { nearestWord } from '@kubewire/kube-model'
 import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { clusterChangeKeys, commonFileKeys, hasContent, nonEmptyAssertion, remarkKeys } from './common.ts'
@@ -48,17 +47,13 @@ const savedRules = mappingOf(mappingOf(blankAsEmptyMapping(mappingOf(v.nullable(
 /** Expected nftables objects, by family, object type and name. */
 const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), familyKey)
 
-/**
- * Where a connection comes from: `node`, `pod` or `external`. A near miss of the first two, such as `pods`, is left
- * unchanged, so that `caseInsensitiveEnum` rejects it as a typo. Any other word, such as `outside`, is read as
- * `external`.
- */
+/** Where a connection comes from. An unknown word passes here, so that it fails only its own flow. */
 const clientKind = v.pipe(
   text,
-  v.transform((kind): unknown =>
-    nearestWord(kind.trim().toLowerCase(), ['node', 'pod'], 1) === undefined ? 'external' : kind,
-  ),
-  caseInsensitiveEnum(['node', 'pod', 'external']),
+  v.transform((kind) => kind.trim().toLowerCase()),
+  v.transform((kind) => (['', 'outside', 'internet', 'client'].includes(kind) ? 'external' : kind)),
+  v.string(),
+  v.metadata({ enum: ['node', 'pod', 'external'] }),
 )
 
 /** One connection (`from`, `to`), and what the rules are expected to do with it. */

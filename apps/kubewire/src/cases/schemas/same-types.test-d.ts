@@ -61,7 +61,7 @@ type OnOneSide<A, B> = Exclude<Allowed<A>, Allowed<B>> | Exclude<Allowed<B>, All
 type ExpectNever<Found extends never> = Found
 
 /** The command line applies these settings before a library gets the scenario. */
-type ClusterSetting = `.${'complete' | 'podCidr'}: ${string}` | `.private${string}`
+type ClusterSetting = `.${'complete' | 'podCidr'}: ${string}` | `.${'private' | 'reviewed'}${string}`
 type ControllerSetting = `.${'flags' | 'configMap'}${string}`
 
 /** A program may send a request that asserts nothing. */

@@ -214,7 +214,7 @@ describe('what the engine says of its input', () => {
     const broken = createEngine(document({ flags: { ...document().flags, corefile } }))
     const codes = broken.problems().map(({ code }: Problem) => code)
     expect(codes).toContain('CLI_COREFILE')
-    await expect(broken.trace({ ...name, name: 'tea' })).rejects.toThrow('Corefile: ')
+    await expect(broken.trace({ ...name, name: 'tea' })).rejects.toThrow('Corefile:2 - ')
     expect((await broken.trace({ ...url, url: 'http://shop.example.org/tea' })).tone).toBe('good')
   })
 })

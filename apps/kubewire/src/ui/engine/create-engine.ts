@@ -15,9 +15,8 @@ import {
   resolveOtherGateways,
   selectInput,
   servedRules,
-  servedStreams,
 } from '@kubewire/analysis/internal'
-import { listConfigMapStreams } from '@kubewire/analysis/internal/ui'
+import { declaredStreams, listConfigMapStreams } from '@kubewire/analysis/internal/ui'
 import {
   type KubeObject,
   keyOf,
@@ -116,7 +115,7 @@ function gatewayRoutes(
   return {
     rules,
     absentGateways: placeholderGatewayKeys,
-    streams: gateways.flatMap((gateway) => servedStreams(gateway, placeholderGatewayKeys.has(keyOf(gateway.object)))),
+    streams: gateways.flatMap((gateway) => declaredStreams(gateway, placeholderGatewayKeys.has(keyOf(gateway.object)))),
   }
 }
 

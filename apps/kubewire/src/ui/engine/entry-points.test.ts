@@ -1,9 +1,9 @@
-import { readManifests } from '@kubewire/analysis'
+import { explainIngress, readManifests } from '@kubewire/analysis'
 import { describe, expect, it } from 'vitest'
 import { buildMapGraph } from '../view/map-graph.ts'
 import { selectMapRows } from '../view/map-rows.ts'
 import { createEngine } from './create-engine.ts'
-import { entryPointTrace } from './trace-request.ts'
+import { callerTrace, entryPointTrace } from './trace-request.ts'
 
 const app = (name, spec = '', container = '') => `
 apiVersion: apps/v1
@@ -120,6 +120,37 @@ describe('an entry of tcp-services', () => {
     const controller = app('ingress-nginx', 'type: LoadBalancer, ports: [{port: 5432}]', args)
     expect(await entriesOf(engineOf(streams + controller))).toEqual(['reaches shop/ingress-nginx:5432 TCP'])
   })
+
+  const args = 'args: [/nginx-ingress-controller, --tcp-services-configmap=shop/tcp]'
+  const controllerWith = (port) =>
+    app('ingress-nginx', `type: LoadBalancer, allocateLoadBalancerNodePorts: false, ports: [{port: ${port}}]`, args)
+
+  it.each([
+    ['shop/web:80', 'reaches'],
+    ['shop/web:81', 'fails'],
+  ])("to %s has the verdict %s in the controller's row and in the backend's", async (backend, verdict) => {
+    const engine = engineOf(streams.replace('shop/web:80', backend) + controllerWith(5432))
+    expect(await entriesOf(engine)).toEqual([`${verdict} shop/ingress-nginx:5432 TCP`])
+    expect(await entriesOf(engine, 'ingress-nginx')).toEqual([`${verdict} load balancer → 5432`])
+  })
+
+  it("fails if the controller's Service lacks the port, unless the node may have it", async () => {
+    expect((await click(engineOf(streams + controllerWith(80)))).headline).toMatch(/^Fails: .* has no port 5432/)
+    const onNode = controllerWith(80).replace('{containers', '{hostNetwork: true, containers')
+    expect((await click(engineOf(streams + onNode))).headline).toMatch(/^Not known: the input does not show at which/)
+  })
+
+  it.each([80, 5432])(
+    'does not keep a click on "any Pod" from reaching the port %i of the controller',
+    async (port) => {
+      const engine = engineOf(streams.replace('shop/web:80', 'shop/web:81') + controllerWith(port))
+      const service = serviceOf(engine, 'ingress-nginx')
+      const survey = await engine.surveyService(service)
+      const [{ ports, callers }] = survey.called
+      const { headline } = await engine.trace(callerTrace(callers[0].example, { ...service, ...survey }, ports[0]))
+      expect([callers[0].access, headline]).toEqual(['allowed', expect.stringMatching(/^The configuration allows it/)])
+    },
+  )
 })
 
 describe('weighted backends', () => {
@@ -129,12 +160,68 @@ describe('weighted backends', () => {
     )
   const url = { kind: 'url', method: 'GET', url: 'http://shop.test/', headers: [] }
 
-  it('are all in the headline of a click', async () => {
-    expect((await click(canary(10), 'next')).headline).toMatch(/web \(90%\).*next \(10%\)/)
-    const split = route('web', 'backendRefs: [{name: web, port: 80, weight: 3}, {name: next, port: 80, weight: 1}]')
-    expect((await click(engineOf(app('web') + app('next') + gateway(80) + split), 'next')).headline).toMatch(
-      /web \(75%\).*next \(25%\)/,
+  const split = (...backends) => gateway(80) + route('web', `backendRefs: [${backends}]`)
+  const [web, next, broken] = [
+    '{name: web, port: 80, weight: 9999}',
+    '{name: next, port: 80}',
+    '{name: next, port: 81}',
+  ]
+  const stream = (...backends) =>
+    gateway(5432).replace('HTTP', 'TCP') +
+    route('web', `backendRefs: [${backends}]`).replace('HTTPRoute', 'TCPRoute').replace('hostnames: [shop.test], ', '')
+  const closed = `
+{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: next, namespace: shop}, spec: {podSelector: {matchLabels: {app: next}}}}
+---`
+
+  it('are all in the headline of Explain, with their shares', async () => {
+    const request = { kind: 'explain', from: '', to: 'http://shop.test/' }
+    expect((await canary(10).trace(request)).headline).toMatch(/web \(90%\).*next \(10%\)/)
+    const { headline } = await engineOf(app('web') + app('next') + split(web, next)).trace(request)
+    expect(headline).toMatch(/web \(99.99%\).*next \(0.01%\)/)
+  })
+
+  it.each([
+    ['a route with a wrong port', split(web, broken)],
+    ['a route with a wrong port first', split(broken, web)],
+    ['a route of ingress-ts with a wrong port', split(broken, web).replace('other', 'kubewire')],
+    ['a route with a closed backend', split(next, web) + closed],
+    ['a TCPRoute with a closed backend', stream(web, next) + closed],
+    ['a closed canary', ingress('web', '/') + ingress('next', '/', { canary: true, 'canary-weight': 25 }) + closed],
+  ])('have their own marks and steps in %s', async (_, text) => {
+    const engine = engineOf(app('web') + app('next') + text)
+    const entries = [...(await entriesOf(engine)), ...(await entriesOf(engine, 'next'))]
+    expect(entries.map((entry) => entry.split(' ')[0])).toEqual(['reaches', 'fails'])
+    expect((await click(engine)).headline).toMatch(/^The configuration allows it: Deployment shop\/web/)
+    expect((await click(engine, 'next')).headline).toMatch(/^Fails: .* shop\/next/)
+  })
+
+  it('have an entry for each port of one Service', async () => {
+    expect(await entriesOf(engineOf(app('next') + split(next, broken)), 'next')).toEqual([
+      'reaches shop.test/ → 80',
+      'fails shop.test/ → 81',
+    ])
+  })
+
+  it.each([split, stream])('have an entry without a ReferenceGrant', async (routeOf) => {
+    const engine = engineOf(
+      app('web') + app('next').replaceAll('shop', 'far') + routeOf(web, next.replace('}', ', namespace: far}')),
     )
+    expect(await entriesOf(engine, 'next')).toEqual([expect.stringMatching(/^fails /)])
+  })
+
+  it("have their own marks if only one of ingress-ts's backends has an allow list", async () => {
+    const limits = `
+{apiVersion: v1, kind: ConfigMap, metadata: {name: limits, namespace: shop}, data: {denylist-source-range: '0.0.0.0/0,::/0'}}
+---`
+    const filtered = next.replace(
+      '}',
+      ", filters: [{type: ExtensionRef, extensionRef: {group: '', kind: ConfigMap, name: limits}}]}",
+    )
+    const engine = engineOf(app('web') + app('next') + limits + split(filtered, web).replace('other', 'kubewire'))
+    expect([await entriesOf(engine), await entriesOf(engine, 'next')]).toEqual([
+      ['reaches shop.test/'],
+      ['restricted shop.test/'],
+    ])
   })
 
   it('are all in the headline of the URL view', async () => {
@@ -266,4 +353,104 @@ it.each([
 ])('gives the host %s of a route the verdict %s', async (host, verdict) => {
   const objects = app('web') + gateway(80) + route('web', toWeb).replace('shop.test', host)
   expect(await entriesOf(engineOf(objects))).toEqual([`${verdict} ${host}/`])
+})
+
+describe('equal rules for one Service', () => {
+  const copy = ingress('web', '/').replace('name: web\n', 'name: copy\n')
+
+  it.each([
+    ['an Ingress and a route', gateway(80) + route('web', toWeb)],
+    ['two Ingresses of unknown age', copy],
+  ])('share an entry in %s', async (_, other) => {
+    expect(await entriesOf(engineOf(app('web') + ingress('web', '/') + other))).toEqual(['reaches shop.test/'])
+  })
+
+  it('are not known if only one of two Ingresses needs a login', async () => {
+    const guarded = ingress('web', '/', { 'auth-url': 'https://login.test/' })
+    expect(await entriesOf(engineOf(app('web') + guarded + copy))).toEqual(['unknown shop.test/'])
+  })
+})
+
+describe('a sample that goes to another rule', () => {
+  const shadow = '/en/shop(/|$)(.*)'
+
+  it.each([
+    ['is broken', app('next', 'ports: [{port: 81}]') + ingress('next', shadow, regex)],
+    ['works', app('next') + ingress('next', shadow, regex)],
+    ['needs a login', app('next') + ingress('next', shadow, { ...regex, 'auth-url': 'https://login.test/' })],
+    ['denies', app('next') + ingress('next', shadow, { ...regex, 'whitelist-source-range': '10.0.0.0/8' })],
+    ['redirects', ingress('next', shadow, { ...regex, 'permanent-redirect': 'https://other.test/' })],
+  ])('is not known if that rule %s', async (_, other) => {
+    const engine = engineOf(app('web') + ingress('web', '/(en|de)/shop', regex) + other)
+    expect(await entriesOf(engine)).toEqual(['unknown shop.test/(en|de)/shop'])
+    expect((await click(engine)).headline).toMatch(/^Not known: this request goes to another rule/)
+  })
+
+  it.each(['other', 'kubewire'])('is not known beside a broken rule of a route of the class %s', async (className) => {
+    const exact = '}, {matches: [{path: {type: Exact, value: /}}], backendRefs: [{name: web, port: 81}]'
+    const engine = engineOf(app('web') + gateway(80).replace('other', className) + route('web', toWeb + exact))
+    expect(await entriesOf(engine)).toEqual(['unknown shop.test/ → 80', 'fails shop.test/ → 81'])
+  })
+
+  it('counts after a redirect to its own rule', async () => {
+    const redirect = route('plain', 'filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]', 'port: 80')
+    const engine = engineOf(app('web') + gateway(80, 443) + redirect + route('web', toWeb, 'port: 443'))
+    const request = {
+      ...entryPointTrace(serviceOf(engine, 'web').ref, serviceOf(engine, 'web').entryPoints[0]),
+      to: 'http://shop.test/',
+    }
+    expect((await engine.trace(request)).headline).toMatch(/^The configuration allows it/)
+  })
+})
+
+describe('the URL view', () => {
+  const headlineOf = async (text, url) =>
+    (await engineOf(text).trace({ kind: 'url', method: 'GET', url, headers: [] })).headline
+  const toMissingGateway = app('web') + route('web', toWeb)
+  const forAnyHost = toMissingGateway.replace('hostnames: [shop.test], ', '')
+
+  it.each([
+    ['names the host', toMissingGateway, 'shop.test', /^Not known: Gateway shop\/edge is not in the files/],
+    ['names no host', forAnyHost, 'shop.test', /^Not known: Gateway shop\/edge is not in the files/],
+    ['names another host', toMissingGateway, 'other.test', /returns 404$/],
+    ['leaves the host to an Ingress', forAnyHost + ingress('web', '/'), 'shop.test', /^Goes to Service shop\/web/],
+  ])('answers beside a route of a missing Gateway that %s', async (_, text, host, headline) => {
+    expect(await headlineOf(text, `http://${host}/`)).toMatch(headline)
+  })
+
+  it('reports no redirect loop that depends on the age of the routes of a missing Gateway', async () => {
+    const filters = 'filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]'
+    const text = toMissingGateway + route('redirect', filters, 'sectionName: plain')
+    expect(await headlineOf(text, 'https://shop.test/')).toMatch(/^Not known: Gateway shop\/edge is not in the files/)
+  })
+
+  it('names the Gateway that serves the host, not a missing one with a route for any host', () => {
+    const text = forAnyHost.replace('name: edge', 'name: absent') + gateway(80) + route('exact', toWeb)
+    const { explanation } = explainIngress(readManifests([{ name: 'all.yaml', text }]), { url: 'http://shop.test/' })
+    expect(explanation.what).toMatch(/^reaches through Gateway shop\/edge:/)
+  })
+
+  it('sends no fragment', async () => {
+    expect(await headlineOf(app('web') + ingress('web', '/'), 'http://shop.test/a#b')).toMatch(/as GET \/a$/)
+  })
+})
+
+it.each(['web.shop', 'web.shop.svc'])('suggests the full name for %s without a client', async (name) => {
+  const { remarks } = await engineOf(app('web')).trace({ kind: 'name', name, type: 'A', client: '' })
+  expect(remarks).toContainEqual(expect.stringContaining('did you mean web.shop.svc.cluster.local?'))
+})
+
+it.each([
+  ['web.internal', 'reaches'],
+  ['other.internal', 'fails'],
+])('beside a listener for %s, web.internal from outside %s', async (hostname, verdict) => {
+  const objects =
+    gateway(80).replace('protocol:', `hostname: ${hostname}, $&`) +
+    route('web', toWeb).replace('hostnames: [shop.test], ', '')
+  const { explanation } = await engineOf(app('web') + objects).trace({
+    kind: 'explain',
+    from: '',
+    to: 'http://web.internal/',
+  })
+  expect(explanation.what).toBe(verdict)
 })

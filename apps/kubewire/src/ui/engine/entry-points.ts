@@ -11,14 +11,18 @@ import {
   sampleUrl,
 } from '@kubewire/analysis/internal'
 import {
+  backendRefsWithWeight,
   type ConfigMapStream,
+  ingressBackendId,
   matchesSample,
   regexExample,
+  routeBackendId,
   sampleHost,
   sampleRequestFor,
 } from '@kubewire/analysis/internal/ui'
-import { type Ingress, joinHostPort, keyOf, type Service } from '@kubewire/kube-model'
-import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { type Ingress, joinHostPort, keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
+import { anyHostname, type GatewayReference, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import type { Optional } from '@kubewire/kube-model/internal'
 
 /**
  * An entry point from outside the cluster to a Service: a host and path, a load balancer, a node port or an external
@@ -35,6 +39,10 @@ export interface MapEntryPoint {
   readonly headers?: readonly string[]
   /** Which entry point a `svc/…` destination stands for. */
   readonly via?: 'loadBalancer' | 'nodePort'
+  /** For a rule: the IDs of the backends that it stands for. Equal rules share an entry point. */
+  readonly backendIds?: readonly string[]
+  /** The Service port that the rule names. The map shows it only if the rule has several for this Service. */
+  readonly backendPort?: number | undefined
   /** The first part of its label: a host name, `''` for any host, an external IP, or a text such as `node port 30080`. */
   readonly host: string
   /** The rest of its label: the path, or for a stream a text such as `:5432 TCP`. */
@@ -77,11 +85,15 @@ export function entryPointsByService(
       key: path.service && `${path.ingress.metadata?.namespace}/${path.service}`,
       entryPoint: ingressEntryPoint(path),
     })),
-    ...rules.map((rule) => ({
-      key: backendServiceKey(snapshot, rule),
-      entryPoint: routeEntryPoint(rule, absentGateways),
-    })),
-    ...streams.map((stream) => ({ key: keyOf({ metadata: stream.backend }), entryPoint: streamEntryPoint(stream) })),
+    ...rules.flatMap((rule) => {
+      const { route, ruleIndex } = rule
+      const entryPoint = routeEntryPoint(rule, absentGateways)
+      const backendRefs = routeManifest(snapshot, route)?.spec?.rules?.[ruleIndex]?.backendRefs
+      return backendRefsWithWeight(backendRefs).map(({ reference }) =>
+        forBackend(entryPoint, route, ruleIndex, reference),
+      )
+    }),
+    ...streams.map((stream) => forBackend(streamEntryPoint(stream), stream.route, undefined, stream.backend)),
     ...configMapStreams.flatMap((stream) =>
       configMapEntryPoints(stream).map((entryPoint) => ({ key: keyOf({ metadata: stream.service }), entryPoint })),
     ),
@@ -95,13 +107,31 @@ export function entryPointsByService(
   )
 }
 
-/** Keeps one entry point per label and condition. If ports 80 and 443 both have it, the one of HTTP becomes a twin. */
+/**
+ * Keeps one entry point per label, condition and backend port. If ports 80 and 443 both have it, the one of HTTP
+ * becomes a twin.
+ */
 function distinctEntryPoints(entryPoints: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
-  const groups = Map.groupBy(entryPoints, ({ host, path, method, headers }) => [host, path, method, headers].join(' '))
-  return [...groups.values()].flatMap((group) => {
-    const [secure, plain] = ['https:', 'http:'].map((scheme) => group.find(({ url }) => url.startsWith(scheme)))
-    if (secure === undefined || plain === undefined) return group.slice(0, 1)
-    return { ...secure, twin: { ...plain, path: `:80${plain.path}`, hasListener: true } }
+  const byLabel = Map.groupBy(entryPoints, ({ host, path, method, headers, isCanary }) =>
+    [host, path, method, headers, isCanary].join(' '),
+  )
+  return [...byLabel.values()].flatMap((sameLabel) => {
+    // Only a route's entry point has a port, so that of an equal Ingress path must not count as a second port.
+    const hasSeveralPorts = new Set(sameLabel.flatMap(({ backendPort }) => backendPort ?? [])).size > 1
+    const byPort = Map.groupBy(sameLabel, ({ backendPort }) => (hasSeveralPorts ? backendPort : undefined))
+    return [...byPort].flatMap(([port, samePort]) => {
+      const backendIds = [...new Set(samePort.flatMap((one) => one.backendIds ?? []))]
+      const suffix = port === undefined ? '' : ` → ${port}`
+      const merge = (one: MapEntryPoint): MapEntryPoint => ({
+        ...one,
+        path: one.path + suffix,
+        backendIds,
+        ...(one.twin && { twin: merge(one.twin) }),
+      })
+      const [secure, plain] = ['https:', 'http:'].map((scheme) => samePort.find(({ url }) => url.startsWith(scheme)))
+      if (secure === undefined || plain === undefined) return samePort.slice(0, 1).map(merge)
+      return merge({ ...secure, twin: { ...plain, path: `:80${plain.path}`, hasListener: true } })
+    })
   })
 }
 
@@ -142,7 +172,9 @@ function ingressEntryPoint({ ingress, host, path, isRegex, isCanary }: ServedPat
     // Only nginx sets `isRegex`. To other controllers, `*` or `(` marks a pattern, as in `/api/*`.
     const isPattern = isRegex ?? /[*(]/.test(rulePath)
     const isGuess = !matchesRule(url, host, rulePath, isPattern ? `^${path}` : undefined)
-    return { url, headers: isCanary ? canaryHeaders(ingress) : [], host, path, isCanary, ...(isGuess && { isGuess }) }
+    const headers = isCanary ? canaryHeaders(ingress) : []
+    const backendIds = [ingressBackendId(refOf(ingress, 'Ingress'), path)]
+    return { url, headers, backendIds, host, path, isCanary, ...(isGuess && { isGuess }) }
   }
   const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
   const twin = { ...withScheme(isSecured ? 'http' : 'https'), path: `:${isSecured ? 80 : 443}${path}` }
@@ -166,15 +198,18 @@ function canaryHeaders({ metadata }: Ingress): readonly string[] {
   return cookie ? [`Cookie: ${cookie}=always`] : []
 }
 
-/**
- * Returns `namespace/name` of a rule's Service. A missing Service has no resolved backend, so its name is read from the
- * route object.
- */
-function backendServiceKey(snapshot: GatewaySnapshot, { route, ruleIndex, target }: ServedRule): string | undefined {
-  if (target.backend !== undefined) return keyOf(target.backend.service)
-  const firstBackend = routeManifest(snapshot, route)?.spec?.rules?.[ruleIndex]?.backendRefs?.[0]
-  const { kind = 'Service', namespace = route.namespace, name } = firstBackend ?? {}
-  return kind === 'Service' && name !== undefined ? `${namespace}/${name}` : undefined
+/** Restricts a rule's entry point to one of its backends. `key` is `namespace/name`, if that is a Service. */
+function forBackend(
+  entryPoint: MapEntryPoint,
+  route: ObjectRef,
+  ruleIndex: number | undefined,
+  backend: Optional<GatewayReference>,
+): { readonly key: string | undefined; readonly entryPoint: MapEntryPoint } {
+  const { kind = 'Service', namespace = route.namespace, name, port } = backend
+  return {
+    key: kind === 'Service' && name ? `${namespace}/${name}` : undefined,
+    entryPoint: { ...entryPoint, backendIds: [routeBackendId(route, ruleIndex, backend)], backendPort: port },
+  }
 }
 
 function routeEntryPoint(rule: ServedRule, absentGateways?: ReadonlySet<string>): MapEntryPoint {
@@ -209,7 +244,7 @@ function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream
   return { url, host, path, isCanary: false, isStream: true }
 }
 
-/** If no Service of a controller has the port, as when the controller is not in the input, the verdict is unknown. */
+/** Without a Service in front of the controller, as when that is not in the input, the verdict is unknown. */
 function configMapEntryPoints({ port, protocol, frontServices }: ConfigMapStream): readonly MapEntryPoint[] {
   const suffix = `:${port}${protocol === 'UDP' ? '/udp' : ''}`
   const common = { path: `:${port} ${protocol}`, isCanary: false, isStream: true }

@@ -12,6 +12,7 @@ export function explainOptionsOf(document: ClusterDocument): EntryPointOptions {
   return {
     isComplete,
     private: document.private,
+    reviewed: document.reviewed,
     ingress,
     proxy: proxySettingsOf(flags, ''),
     corefile,
@@ -22,10 +23,10 @@ export function explainOptionsOf(document: ClusterDocument): EntryPointOptions {
 
 export function explainArgumentsOf(
   document: ClusterDocument,
-  { from, to, headers = [], via }: ExplainTraceRequest,
+  { from, to, headers = [], via, backendIds, endsAtPods }: ExplainTraceRequest,
 ): readonly [Question, EntryPointOptions] {
   // `to` is `[METHOD] DESTINATION`, so the destination is the last word.
   const [destination = '', method = 'GET'] = to.split(/\s+/).reverse()
   const question = { from, to: destination, method, headers, namespace: document.namespace ?? '' }
-  return [question, { ...explainOptionsOf(document), via }]
+  return [question, { ...explainOptionsOf(document), via, backendIds, endsAtPods }]
 }

@@ -8,7 +8,8 @@ type Rewording = readonly [command: RegExp, page: string]
 /** The advice for an input that an environment of kubewire.yaml describes. */
 const environmentRewordings: readonly Rewording[] = [
   [/pass --complete/g, 'set complete: true in kubewire.yaml'],
-  [/pass --private (\S+)/g, 'set private: [$1] in kubewire.yaml'],
+  [/(?<=pass --reviewed [^;]*) --reviewed /g, ', '],
+  [/pass --(private|reviewed) (\S+(?:(?<=,) \S+)*)/g, 'set $1: [$2] in kubewire.yaml'],
 ]
 
 const rewordings: readonly Rewording[] = [
@@ -19,7 +20,7 @@ const rewordings: readonly Rewording[] = [
   [/, or ask with --credentials all/g, ''],
   [/pass it with -H '([^']*)'/g, "enter the header '$1'"],
   [/(put the name in the URL: \S+) --resolve \S+/g, '$1'],
-  [/pass (--complete|--private|--[\w-]+=)/g, 'start kubewire ui with $1'],
+  [/pass (--allow-downloads|--complete|--private|--reviewed|--[\w-]+=)/g, 'start kubewire ui with $1'],
   [/--client pod\/NAMESPACE\/NAME applies/g, 'a client such as pod/NAMESPACE/NAME applies'],
   [/\(--node selects another\)/g, '(the Node field selects another)'],
   [/ \(--node-address\)/g, ''],

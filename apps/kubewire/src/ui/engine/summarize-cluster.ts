@@ -130,7 +130,7 @@ function describeMissingInput({ problems, skipped = [] }: ClusterDocument): read
   const files = [...Map.groupBy(errors, ({ position }) => position?.file).values()].flatMap((group) =>
     group.slice(0, 1),
   )
-  const unparsed = skipped.flatMap(({ name, hasSyntaxError }: InternalSkipped) => (hasSyntaxError ? name : []))
+  const unparsed = skipped.flatMap(({ name, syntaxError }: InternalSkipped) => (syntaxError ? name : []))
   const skippedManifests = skipped.filter(({ reason }) => reason !== 'not-manifest')
   return [
     ...files.slice(0, maxNamedFiles).map(printProblem),

@@ -3,6 +3,7 @@
 
 import type { Diagnosis } from '@kubewire/analysis'
 import { explainAuth, explainVerdict, parseConnectionTarget, type ServiceCallers } from '@kubewire/analysis/internal'
+import { goesToOtherRule } from '@kubewire/analysis/internal/ui'
 import { keyOf } from '@kubewire/kube-model'
 import { messageOf } from '@kubewire/kube-model/internal'
 import type { EngineContext } from './engine-context.ts'
@@ -80,12 +81,18 @@ export function markEntryPoint(
   { verdict, summary, hops, backends = [] }: Diagnosis,
 ): EntryPointMark {
   const isOwn = (backend: Backend): boolean => isBackendOf(request, backend)
+  if (goesToOtherRule(hops)) return { verdict: 'unknown', summary }
+  // An entry point without a rule is a port of a Service. That of a controller leads on to other Services.
+  const hasRule = request.backendIds !== undefined || request.to.includes('://')
+  if (verdict === 'reaches' && !hasRule) return { verdict, summary }
   if (verdict === 'reaches' && !backends.some(isOwn)) {
     const reason = `this request does not arrive at Service ${request.service}, and it is not known whether another does`
     return { verdict: 'unknown', summary: `${summary}, which is not Service ${request.service}`, reason }
   }
   if (verdict !== 'reaches' && request.isGuess) {
-    const reason = 'no request is known to match its rule, so this one may miss it'
+    const reason = request.to.includes('://')
+      ? 'no request is known to match its rule, so this one may miss it'
+      : 'the input does not show at which address the controller has this port'
     return { verdict: 'unknown', summary: `${reason}; ${summary}`, reason }
   }
   // `backends` covers every alternative, such as each directory or controller that may route the request.

@@ -49,6 +49,10 @@ export interface ExplainTraceRequest {
   readonly service?: string
   /** For an entry point on the map: which of the Service's own it is, if `to` does not say. */
   readonly via?: 'loadBalancer' | 'nodePort'
+  /** For an entry point on the map: the IDs of the only backends to follow. */
+  readonly backendIds?: readonly string[]
+  /** For a caller on the map: whether the trace ends at the Service's Pods, which are a controller. */
+  readonly endsAtPods?: boolean
   /** For an entry point on the map: whether `to` may not match its rule. */
   readonly isGuess?: boolean
 }
@@ -60,7 +64,7 @@ export type TraceKind = TraceRequest['kind']
 
 /** Returns the trace that explains an entry point of a Service, from a client on the internet. */
 export function entryPointTrace({ namespace, name }: ObjectRef, entryPoint: MapEntryPoint): ExplainTraceRequest {
-  const { url, method, headers = [], via, isGuess } = entryPoint
+  const { url, method, headers = [], via, isGuess, backendIds = [] } = entryPoint
   const to = method === undefined ? url : `${method} ${url}`
   return {
     kind: 'explain',
@@ -69,9 +73,29 @@ export function entryPointTrace({ namespace, name }: ObjectRef, entryPoint: MapE
     headers,
     service: `${namespace}/${name}`,
     ...(via && { via }),
+    ...(backendIds.length > 0 && { backendIds }),
     ...(isGuess && { isGuess }),
   }
 }
+
+/** Returns the trace from a caller to a port of a Service, such as `80/TCP`. Like the map, it ends at the Pods. */
+export function callerTrace(
+  client: ObjectRef,
+  { ref, isController }: { readonly ref: ObjectRef; readonly isController: boolean },
+  port: string | undefined,
+): ExplainTraceRequest {
+  const to = printServiceHostPort(ref, port)
+  return { kind: 'explain', from: printClient(client), to, ...(isController && { endsAtPods: true }) }
+}
+
+/** Describes what a trace from the map has besides its client, destination and header. Empty if there is nothing. */
+export function printEntryPoint({ service, via, endsAtPods }: ExplainTraceRequest): string {
+  if (via !== undefined) return `through its ${entryPointNames[via]}`
+  if (endsAtPods) return 'as far as its Pods'
+  return service === undefined ? '' : `to Service ${service}`
+}
+
+export const entryPointNames = { loadBalancer: 'load balancer', nodePort: 'node port' } as const
 
 /** Formats a Pod or workload for `ExplainTraceRequest.from`, such as `deploy/shop/web`. */
 export function printClient({ kind, namespace, name }: ObjectRef): string {
@@ -82,6 +106,6 @@ export function printClient({ kind, namespace, name }: ObjectRef): string {
  * Formats a Service port for `ExplainTraceRequest.to`: `53/UDP` gives `NAME.NAMESPACE.svc:53/udp`, and `80/TCP` gives
  * `NAME.NAMESPACE.svc:80`. The DNS name is used so that the trace includes the lookup.
  */
-export function printServiceHostPort({ namespace, name }: ObjectRef, port = ''): string {
+function printServiceHostPort({ namespace, name }: ObjectRef, port = ''): string {
   return `${name}.${namespace}.svc:${port.replace('/TCP', '').toLowerCase()}`
 }

@@ -20,6 +20,7 @@ import type {
   PacketTraceRequest,
   TraceRequest,
 } from './trace-request.ts'
+import { entryPointNames } from './trace-request.ts'
 
 /** Rejects if the request is malformed or names something that is not in the input. */
 export async function trace(context: EngineContext, request: TraceRequest): Promise<TraceResult> {
@@ -34,8 +35,6 @@ export async function trace(context: EngineContext, request: TraceRequest): Prom
       return traceHttpRequest(context, request)
   }
 }
-
-const entryPointNames = { loadBalancer: 'load balancer', nodePort: 'node port' } as const
 
 async function traceEndToEnd(context: EngineContext, request: ExplainTraceRequest): Promise<TraceResult> {
   const { from, to, via, service } = request

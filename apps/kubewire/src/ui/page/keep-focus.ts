@@ -3,8 +3,11 @@
 /** The attributes by which a redrawn element is recognized. */
 const identifyingAttributes = ['data-id', 'aria-label', 'href']
 
-/** Follows the focus in `root`. Returns a function to call after each redraw. */
-export function keepFocus(root: HTMLElement): () => void {
+/**
+ * Follows the focus in `root`. Returns a function to call after each redraw, with the element that gets the focus if
+ * the lost one has no successor.
+ */
+export function keepFocus(root: HTMLElement): (fallback: HTMLElement | undefined) => void {
   let last: Element | undefined
   root.addEventListener('focusin', ({ target }) => {
     last = target instanceof Element ? target : undefined
@@ -13,7 +16,7 @@ export function keepFocus(root: HTMLElement): () => void {
   root.addEventListener('pointerdown', () => {
     last = undefined
   })
-  return () => {
+  return (fallback) => {
     const lost = last
     if (lost === undefined || lost.isConnected || document.querySelector('dialog[open]') !== null) return
     const name = identifyingAttributes.find((one) => lost.hasAttribute(one))
@@ -22,6 +25,7 @@ export function keepFocus(root: HTMLElement): () => void {
     const successor = [...root.querySelectorAll(selector)].find(
       (one) => one instanceof HTMLElement && one.offsetParent !== null,
     )
-    if (successor instanceof HTMLElement) successor.focus({ preventScroll: true })
+    const next = successor instanceof HTMLElement ? successor : fallback
+    next?.focus({ preventScroll: true })
   }
 }

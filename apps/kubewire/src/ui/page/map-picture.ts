@@ -52,7 +52,7 @@ export function createMapPicture(): MapPicture {
       return
     }
     const legend =
-      'Green: open from outside. Blue: protected by a login (⊙) or by source ranges (◐). Grey: allowed between Pods. Red: fails. Dashed: in part, or not known. Click an arrow or a name to explain it, and a namespace to fold or unfold it.'
+      'Green: open from outside (✓). Blue: protected by a login (⊙) or by source ranges (◐). Grey: allowed between Pods. Red: fails (✕). Dashed: in part (½), or not known (?). Click an arrow or a name to explain it, and a namespace to fold or unfold it.'
     element.replaceChildren(
       html('div', { class: 'map-canvas' }, drawLayout(layoutMap(graph), toggleNamespace)),
       html('p', { class: 'quiet' }, legend),

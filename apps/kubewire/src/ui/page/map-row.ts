@@ -6,7 +6,7 @@ import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapEntryPoint } from '../engine/entry-points.ts'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointMark, ServiceSurvey } from '../engine/survey-service.ts'
-import { entryPointTrace, printClient, printServiceHostPort } from '../engine/trace-request.ts'
+import { callerTrace, entryPointTrace } from '../engine/trace-request.ts'
 import { printFragment } from '../view/address.ts'
 import type { FindingRow } from '../view/finding-rows.ts'
 import type { MapConnection } from '../view/map-graph.ts'
@@ -26,12 +26,12 @@ type OpenObject = (ref: ObjectRef) => void
 
 /**
  * The symbol for each verdict. `login` means that the entry point needs authentication, and `restricted` that it allows
- * only some source ranges.
+ * only some source ranges. With `partly`, only some of the Service's Pods are reached.
  */
 export const verdictSymbols = {
   reaches: '✓',
   fails: '✕',
-  partly: '✕',
+  partly: '½',
   unknown: '?',
   login: '⊙',
   restricted: '◐',
@@ -78,7 +78,9 @@ export function createMapRow(service: MapService, findings: readonly FindingRow[
       // The Service's ports, grouped by who may call them.
       const portGroups = survey?.called ?? []
       callersCell.replaceChildren(
-        ...portGroups.map((calledPorts) => drawPortCallers(ref, calledPorts, portGroups.length > 1)),
+        ...portGroups.map((calledPorts) =>
+          drawPortCallers({ ref, isController: survey?.isController === true }, calledPorts, portGroups.length > 1),
+        ),
       )
       if (portGroups.length === 0)
         callersCell.append(html('span', { class: 'quiet' }, survey === undefined ? '…' : 'not known'))
@@ -116,6 +118,7 @@ function drawEntryPoint(service: ObjectRef, entryPoint: MapEntryPoint, mark: Ent
     ),
     host === '' ? 'any host' : host,
     html('span', { class: 'way-path' }, path),
+    verdict === 'partly' && html('span', { class: 'way-tag' }, 'some Pods'),
     verdict === 'login' && html('span', { class: 'way-tag' }, 'needs a login'),
     verdict === 'restricted' && html('span', { class: 'way-tag' }, 'source ranges'),
     condition !== '' && html('span', { class: 'way-tag' }, condition),
@@ -126,20 +129,25 @@ function drawEntryPoint(service: ObjectRef, entryPoint: MapEntryPoint, mark: Ent
  * Draws the groups of clients, such as `namespace shop`, for ports that NetworkPolicy treats alike. A group links to
  * the trace from one of its members (`example`) to the first of the ports.
  */
-function drawPortCallers(service: ObjectRef, { ports, callers }: PortsWithCallers, showsPorts: boolean): HTMLElement {
-  const to = printServiceHostPort(service, ports[0])
-  const drawCallers = ({ name, access, example }: CallerGroup): HTMLElement =>
-    html(
-      example === undefined ? 'span' : 'a',
+function drawPortCallers(
+  service: Parameters<typeof callerTrace>[1],
+  { ports, callers }: PortsWithCallers,
+  showsPorts: boolean,
+): HTMLElement {
+  const drawCallers = ({ name, access, example }: CallerGroup): HTMLElement => {
+    const trace = example && callerTrace(example, service, ports[0])
+    return html(
+      trace === undefined ? 'span' : 'a',
       {
         class: `way is-${access.replace(' ', '-')}`,
-        href: example && explainHref({ from: printClient(example), to }),
-        title: example && `Explain ${printClient(example)} → ${to}`,
+        href: trace && explainHref(trace),
+        title: trace && `Explain ${trace.from} → ${trace.to}`,
       },
       name,
       // For `allowed` and `denied`, the CSS class is the only marker.
       access !== 'allowed' && access !== 'denied' && html('span', { class: 'way-tag' }, access),
     )
+  }
   return drawList(callers.map(drawCallers), showsPorts && html('span', { class: 'quiet' }, `${ports.join(', ')}:`))
 }
 

@@ -12,17 +12,17 @@ export interface ObjectDialog {
   show(state: PageState): void
 }
 
-/** Creates the dialog, initially closed. It calls `emit` whenever it closes, so that the page state can follow. */
+/** Creates the dialog, initially closed. It calls `emit` when the user closes it, so that the page state can follow. */
 export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDialog {
   const title = html('h2', { id: 'object-title' })
   const findingList = html('ul', { class: 'findings' })
   const code = html('code', {})
   const text = html('pre', { class: 'yaml', tabindex: '0', 'aria-label': 'The object as YAML' }, code)
-  const close = html(
-    'button',
-    { type: 'button', class: 'close', 'aria-label': 'Close', onclick: () => element.close() },
-    '✕',
-  )
+  const dismiss = (): void => {
+    element.close()
+    emit({ kind: 'object-closed' })
+  }
+  const close = html('button', { type: 'button', class: 'close', 'aria-label': 'Close', onclick: dismiss }, '✕')
   const element = html(
     'dialog',
     { class: 'object-dialog', 'aria-labelledby': 'object-title' },
@@ -30,9 +30,11 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
     findingList,
     text,
   )
-  element.addEventListener('close', () => emit({ kind: 'object-closed' }))
+  // The event `close` comes up to a frame later, and would close a dialog that was requested meanwhile.
+  // Safari 18 has no `beforetoggle` on dialogs.
+  element.addEventListener('cancel', dismiss)
   // A click whose target is the dialog element itself, not its content, is a click on the backdrop.
-  element.addEventListener('click', (event) => event.target === element && element.close())
+  element.addEventListener('click', (event) => event.target === element && dismiss())
   let shownObject: PageState['dialogObject']
   let shownFindings: PageState['findings']
   return {

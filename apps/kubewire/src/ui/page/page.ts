@@ -29,6 +29,8 @@ let isDrawScheduled = false
 /** Where the user left the map, and where the next frame scrolls to. */
 let mapScrollY = 0
 let pendingScrollY: number | undefined
+/** Whether the form was submitted. On a small screen, the verdict must then be scrolled into view. */
+let isVerdictAwaited = false
 
 const worker = new Worker('/worker.js', { type: 'module' })
 const send = (request: EngineRequest): void => worker.postMessage(request)
@@ -85,6 +87,7 @@ function emit(event: PageEvent): void {
   const previousView = visibleView(state)
   const update = applyPageEvent(state, event)
   state = update.state
+  isVerdictAwaited ||= event.kind === 'asked'
   if (!isDrawScheduled) {
     isDrawScheduled = true
     // Draw once per animation frame, however many events arrive.
@@ -135,7 +138,17 @@ function draw(): void {
   if (pendingScrollY !== undefined) window.scrollTo(0, pendingScrollY)
   pendingScrollY = undefined
   if (losesFocus) shown.element.focus({ preventScroll: true })
-  restoreFocus()
+  // While results are awaited, the successor of the focused element may still come.
+  const isSettled = state.findings !== undefined && state.traceState.kind !== 'asking' && hasAllSurveys(state)
+  restoreFocus(isSettled ? shown.element : undefined)
+  if (isVerdictAwaited && state.traceState.kind !== 'asking') {
+    isVerdictAwaited = false
+    shown.element.querySelector('.verdict-line')?.scrollIntoView({ block: 'nearest' })
+  }
+}
+
+function hasAllSurveys({ view, summary, surveys }: PageState): boolean {
+  return view !== 'map' || Object.keys(surveys).length === summary?.services.length
 }
 
 function openForm(kind: TraceKind): void {

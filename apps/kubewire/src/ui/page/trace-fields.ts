@@ -8,6 +8,7 @@ import type {
   PacketTraceRequest,
   TraceRequest,
 } from '../engine/trace-request.ts'
+import { printEntryPoint } from '../engine/trace-request.ts'
 import type { TraceDrafts } from '../view/page-state.ts'
 import type { SuggestField } from '../view/suggest.ts'
 import type { Combobox } from './combobox.ts'
@@ -43,19 +44,40 @@ export function createExplainFields(combobox: MakeCombobox, onChange: () => void
   const header = createHeaderField('ask-explain-header', onChange)
   const arrow = html('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
   let shown: ExplainTraceRequest | undefined
+  const dropEntryPoint = (): void => {
+    shown = undefined
+    onChange()
+    to.input.focus()
+  }
+  const entryPoint = html('button', { type: 'button', class: 'chip entry-point', onclick: dropEntryPoint })
   return {
-    element: html('div', { class: 'fields fields-explain' }, from.element, arrow, to.element, header.element),
+    element: html(
+      'div',
+      { class: 'fields fields-explain' },
+      from.element,
+      arrow,
+      to.element,
+      header.element,
+      entryPoint,
+    ),
     firstInput: from.input,
     read: () => {
       const typed = { kind: 'explain', from: from.input.value.trim(), to: to.input.value.trim() } as const
       const headers = header.read()
-      // The trace of an entry point has more than these fields. That applies until the destination or header is edited,
-      // or the client is a Pod or workload.
-      const isSameEntryPoint = typed.to === shown?.to && headers[0] === shown.headers?.[0] && !typed.from.includes('/')
+      // A trace from the map has more than these fields, which `entryPoint` shows. That applies until the destination or
+      // header is edited, or the client changes between an address and a Pod.
+      const isSameEntryPoint =
+        typed.to === shown?.to &&
+        headers[0] === shown.headers?.[0] &&
+        typed.from.includes('/') === shown.from.includes('/')
       return isSameEntryPoint ? { ...shown, ...typed } : { ...typed, headers }
     },
     show: ({ explain: draft }) => {
       shown = draft
+      const restriction = printEntryPoint(draft)
+      entryPoint.hidden = restriction === ''
+      entryPoint.textContent = `Only ${restriction} ✕`
+      entryPoint.ariaLabel = `Only ${restriction}; remove`
       fillInput(from.input, draft.from)
       fillInput(to.input, draft.to)
       fillInput(header.input, draft.headers?.[0] ?? '')

@@ -1,6 +1,7 @@
 // Builds the card (a box in the web UI's trace diagram) for an iptables chain that a packet visited.
 
-import { printSaveRule, type Rule, type Ruleset } from '@kubewire/iptables-gen'
+import type { Rule, Ruleset } from '@kubewire/iptables-gen'
+import { printSaveRule } from '@kubewire/iptables-gen/internal'
 import type { Explanation } from '@kubewire/kube-model'
 import type { ChainVisit } from './chain-walk.ts'
 import { type Card, type CardLine, cardDefaults } from './path.ts'

@@ -2,7 +2,8 @@
 // (boxes) in columns, jumps become wires (lines), and the endpoints come last. The packet's path is
 // highlighted. Chains that it could have jumped to are dimmed.
 
-import { explainPacket, type Outcome, printSaveRule, type Ruleset, type Trace } from '@kubewire/iptables-gen'
+import { explainPacket, type Outcome, type Ruleset, type Trace } from '@kubewire/iptables-gen'
+import { printSaveRule } from '@kubewire/iptables-gen/internal'
 import { type Explanation, printPercent } from '@kubewire/kube-model'
 import { buildChainCard, type CardWithoutColumn, commentOf } from './chain-card.ts'
 import { buildChainGraph, type ChainGraph, type ChainVisit, chainId } from './chain-walk.ts'

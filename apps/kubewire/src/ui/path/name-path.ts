@@ -3,7 +3,8 @@
 // Wires (lines) connect the cards. Those on the query's path are highlighted.
 
 import type { NameLookupResult } from '@kubewire/analysis/internal'
-import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
+import type { Listener, QueryExplanation, RunningBlock } from '@kubewire/dns-core'
+import { isUnder } from '@kubewire/dns-core/internal'
 import { type Explanation, printRef } from '@kubewire/kube-model'
 import { describeResponse, parseResponseSummary, rdataOf, responseCodeNote } from './dns-response.ts'
 import type { ObjectIndex } from './object-index.ts'

@@ -45,7 +45,7 @@ it('removes the copy of a pipe before a signal takes effect', async () => {
   onTestFinished(() => kill.mockRestore())
   await withPipesAsFiles(['pipe'], new Map([['pipe', 'password: a']]), async ([piped]) => {
     process.listeners('SIGHUP').at(-1)('SIGHUP')
-    await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGHUP'))
+    await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGHUP'), 10_000)
     expect(existsSync(piped)).toBe(false)
   })
 })

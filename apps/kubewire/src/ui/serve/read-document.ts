@@ -3,7 +3,13 @@
 
 import * as crypto from 'node:crypto'
 import { type Input, lint } from '@kubewire/analysis'
-import { checkPrivateEntries, inputProblemFindings, isAnalysedKind, selectInput } from '@kubewire/analysis/internal'
+import {
+  checkStatedLists,
+  inputProblemFindings,
+  isAnalysedKind,
+  type StatedLists,
+  selectInput,
+} from '@kubewire/analysis/internal'
 import { createKeyMatcher } from '@kubewire/nginx-gen'
 import { UsageError } from '../../exit-code.ts'
 import { type InputValues, inputPathsOf, readFiles } from '../../input/read-input.ts'
@@ -18,7 +24,7 @@ import type { ReadDocument } from './ui-source.ts'
  * @throws UsageError when both files and a cluster are named. Errors from reading the input are passed on.
  */
 export async function readClusterDocument(
-  values: InputValues & { readonly complete?: boolean; readonly private?: readonly string[] },
+  values: InputValues & StatedLists & { readonly complete?: boolean },
   flags: DocumentFlags,
   output: Output,
 ): Promise<ReadDocument & Pick<Input, 'readPaths'>> {
@@ -44,7 +50,7 @@ export async function readClusterDocument(
     isCluster,
     isEnvironment: values.environment !== undefined,
     ...(values.complete && { isComplete: true }),
-    private: checkPrivateEntries(values.private ?? []),
+    ...checkStatedLists(values),
     // `objects` has the kinds that the DNS, proxy and ingress libraries read, and `others` the rest, such as workloads.
     objects: redacted.filter(isAnalysedKind),
     others: redacted.filter((object) => !isAnalysedKind(object)),

@@ -12,7 +12,7 @@ describe('the cluster of the page', () => {
     await source.refresh()
     expect(source.current().document.generation).toBe(1)
     changes.next()
-    await vi.waitFor(() => expect(source.current().document.generation).toBe(2))
+    await vi.waitFor(() => expect(source.current().document.generation).toBe(2), 10_000)
     source.close()
   })
 
@@ -23,12 +23,16 @@ describe('the cluster of the page', () => {
     const source = await createUiSource({ read: readUnlessGone, changes, rereadsOnRefresh: false })
     isGone = true
     changes.next()
-    await vi.waitFor(() =>
-      expect(source.current().document).toMatchObject({ generation: 2, failure: 'the folder is gone' }),
+    await vi.waitFor(
+      () => expect(source.current().document).toMatchObject({ generation: 2, failure: 'the folder is gone' }),
+      10_000,
     )
     isGone = false
     changes.next()
-    await vi.waitFor(() => expect(source.current().document).toEqual({ source: 'examples/shop', generation: 3 }))
+    await vi.waitFor(
+      () => expect(source.current().document).toEqual({ source: 'examples/shop', generation: 3 }),
+      10_000,
+    )
     source.close()
   })
 

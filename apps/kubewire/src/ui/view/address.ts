@@ -31,6 +31,8 @@ export function printFragment(pageLocation: PageLocation): string {
       for (const header of traceRequest.headers ?? []) add('header', header)
       add('service', traceRequest.service ?? '')
       add('via', traceRequest.via ?? '')
+      for (const id of traceRequest.backendIds ?? []) add('backend', id)
+      add('end', traceRequest.endsAtPods ? 'pods' : '')
       add('guess', traceRequest.isGuess ? 'true' : '')
       break
     case 'name':
@@ -102,6 +104,8 @@ function parseExplainFields(fields: URLSearchParams): ExplainTraceRequest {
     ...(headers.length > 0 && { headers }),
     ...(service && { service }),
     ...((via === 'loadBalancer' || via === 'nodePort') && { via }),
+    ...(fields.has('backend') && { backendIds: fields.getAll('backend') }),
+    ...(fields.get('end') === 'pods' && { endsAtPods: true }),
     ...(fields.has('guess') && { isGuess: true }),
   }
 }

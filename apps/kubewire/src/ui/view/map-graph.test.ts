@@ -34,7 +34,7 @@ it('joins Services with the same callers, unless only one of them may call anoth
     'cart → db: reaches',
     'job → db: unknown',
   ])
-  expect(graph.arrows[3].connection).toEqual({ from: 'deploy/shop/cart', to: 'db.data.svc:80' })
+  expect(graph.arrows[3].connection).toEqual({ kind: 'explain', from: 'deploy/shop/cart', to: 'db.data.svc:80' })
 })
 
 it('keeps the most open arrow of a folded namespace', () => {

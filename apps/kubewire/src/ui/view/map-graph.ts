@@ -9,12 +9,7 @@ import type { CallerGroup } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
-import {
-  type ExplainTraceRequest,
-  entryPointTrace,
-  printClient,
-  printServiceHostPort,
-} from '../engine/trace-request.ts'
+import { callerTrace, type ExplainTraceRequest, entryPointTrace } from '../engine/trace-request.ts'
 
 /** The client and destination of the trace that a click opens. An empty `from` is an external client. */
 export type MapConnection = Omit<ExplainTraceRequest, 'kind'>
@@ -170,7 +165,7 @@ function callsFromPods(service: SurveyedService): readonly Call[] {
         ownClientBox: { id: `clients ${name}`, kind: 'clients', namespace, lines: [{ text: callersLabel(group) }] },
         clientWorkloadKey: scope === 'workload' && example ? printRef(example) : undefined,
         verdict: verdictOfAccess[access],
-        connection: example && { from: printClient(example), to: printServiceHostPort(service.ref, ports[0]) },
+        connection: example && callerTrace(example, service, ports[0]),
       })
     }
   }
@@ -204,10 +199,10 @@ function servicesBox(id: string, namespace: string, services: readonly SurveyedS
 }
 
 /** A click on the Service's name traces a call to its first port, from any caller that has an example workload. */
-function nameLine({ ref, called: [firstPortGroup] }: SurveyedService): BoxLine {
+function nameLine(service: SurveyedService): BoxLine {
+  const [firstPortGroup] = service.called
   const client = firstPortGroup?.callers.find(({ example }) => example)?.example
-  const connection = client && { from: printClient(client), to: printServiceHostPort(ref, firstPortGroup?.ports[0]) }
-  return { text: ref.name, connection }
+  return { text: service.ref.name, connection: client && callerTrace(client, service, firstPortGroup?.ports[0]) }
 }
 
 function entryPointLines({ ref, entryPoints, marks }: SurveyedService): readonly BoxLine[] {

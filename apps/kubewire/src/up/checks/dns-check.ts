@@ -2,7 +2,8 @@
 // The check runs dig in the network namespace `client`. If dig is not installed, the context provides a built-in
 // client, `queryDns`, which is used instead.
 
-import { printRecord, queryOf, rcodeName, rrType } from '@kubewire/dns-core'
+import { queryOf, rrType } from '@kubewire/dns-core'
+import { printRecord, rcodeName } from '@kubewire/dns-core/internal'
 import { demoNetwork } from '../plan.ts'
 import { type DemoCheck, type ProgramCheckOptions, programCheck } from './check.ts'
 

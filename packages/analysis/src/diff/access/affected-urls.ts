@@ -12,7 +12,7 @@ import { isExposedService } from '../../input/service-entry-points.ts'
 import { wordsOf } from '../../policy/selectable-labels.ts'
 import { type EditedField, findEditedFields } from '../edited-fields.ts'
 import { differingObjects, objectsByName, workloadIndexOf, workloadPortsOf } from '../samples/workloads.ts'
-import { accessImpactByAnnotation, accessImpactBySetting } from '../uncompared/unsimulated-values.ts'
+import { accessImpactByAnnotation, accessImpactBySetting } from '../uncompared/access-impact.ts'
 
 type Inputs = readonly [before: Input, after: Input]
 

@@ -40,7 +40,7 @@ interface ServiceFinding {
 /**
  * Returns the changes for Service ports, followed by the changes for single workloads that those do not already cover.
  */
-export function networkPolicyEntries(inputs: readonly [Input, Input]): AccessComparison {
+export function networkPolicyEntries(inputs: readonly [Input, Input]): AccessComparison<PolicyEntry> {
   const { entries, notCompared } = servicePolicyEntries(inputs)
   // A key is like `cut ingress Deployment shop/tea`. An entry of `workloadPolicyEntries` always has exactly one
   // affected workload.
@@ -62,7 +62,7 @@ export function networkPolicyEntries(inputs: readonly [Input, Input]): AccessCom
 export function servicePolicyEntries(
   inputs: readonly [Input, Input],
   maxPairs = 20_000,
-): Omit<AccessComparison, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
+): AccessComparison<PolicyEntry> {
   const sides = workloadSidesOf(inputs)
   const { pairs, maxPairsPerChangedEnd } = chooseServiceClientPairs(sides[0], sides[1], maxPairs)
   const findings = pairs.flatMap((pair) => compareClientsToCallees(sides, pair))

@@ -15,8 +15,8 @@ export interface AccessEntry {
 }
 
 /** The result of one access comparison. */
-export interface AccessComparison {
-  readonly entries: readonly AccessEntry[]
+export interface AccessComparison<Entry extends AccessEntry = AccessEntry> {
+  readonly entries: readonly Entry[]
   /** Descriptions of what a change may affect, but was skipped to limit the running time. */
   readonly notCompared: readonly string[]
 }

@@ -90,8 +90,7 @@ function classifyWidened(
   if (!schemes.isHttps) return [finding('lostProtections', 'TLS')]
   // The client was admitted only over plain HTTP. Adding HTTPS for the same backends exposes nothing.
   const hasOnlyGainedTls =
-    oldAnswer.rule === undefined &&
-    !reachesExtraBackend(newAnswer, schemes.oldOtherSchemeAnswer, context.oldWorkloadPorts)
+    oldAnswer.rule === undefined && !reachesExtraBackend(newAnswer, schemes.oldOtherSchemeAnswer, context.workloadPorts)
   return [finding(hasOnlyGainedTls ? 'changes' : 'exposed')]
 }
 
@@ -178,7 +177,7 @@ function classifyBothAdmitted(
   const sections: DiffFinding['section'][] = []
   // The request now falls through to a broader rule and misses a backend that it used to reach.
   if (isBroaderRule(newAnswer.rule, oldAnswer.rule) && reachesExtraBackend(oldAnswer, newAnswer)) sections.push('cut')
-  if (reachesExtraBackend(newAnswer, oldAnswer, context.oldWorkloadPorts)) sections.push('exposed')
+  if (reachesExtraBackend(newAnswer, oldAnswer, context.workloadPorts)) sections.push('exposed')
   if (sections.length === 0 && oldAnswer.text !== newAnswer.text) sections.push('changes')
   const texts =
     oldAnswer.text === newAnswer.text

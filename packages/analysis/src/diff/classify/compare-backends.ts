@@ -18,20 +18,18 @@ export function isBroaderRule(rule: AccessAnswer['rule'], baseline: AccessAnswer
 }
 
 /**
- * Reports whether `answer` reaches a Service port or a backend path that `baseline` does not. With `oldWorkloadPorts`,
+ * Reports whether `answer` reaches a Service port or a backend path that `baseline` does not. With `workloadPorts`,
  * a further workload or target port behind the same Service counts too.
  */
 export function reachesExtraBackend(
   answer: AccessAnswer,
   baseline: AccessAnswer,
-  oldWorkloadPorts?: ClassifyContext['oldWorkloadPorts'],
+  workloadPorts?: ClassifyContext['workloadPorts'],
 ): boolean {
   // `isPortMissing` marks a reference to a port that the Service does not have.
   const existingBackends = ({ backends = [] }: AccessAnswer): readonly ReachedBackend[] =>
     backends.filter(({ isPortMissing }) => !isPortMissing)
-  return existingBackends(answer).some((backend) =>
-    isExtraBackend(backend, existingBackends(baseline), oldWorkloadPorts),
-  )
+  return existingBackends(answer).some((backend) => isExtraBackend(backend, existingBackends(baseline), workloadPorts))
 }
 
 /**
@@ -41,7 +39,7 @@ export function reachesExtraBackend(
 function isExtraBackend(
   backend: ReachedBackend,
   baselineBackends: readonly ReachedBackend[],
-  oldWorkloadPorts: ClassifyContext['oldWorkloadPorts'],
+  workloadPorts: ClassifyContext['workloadPorts'],
 ): boolean {
   const baselineTargets = baselineBackends.flatMap(({ endpoints }) => endpoints)
   const extraTargets = backend.endpoints.filter(
@@ -54,12 +52,11 @@ function isExtraBackend(
     path === undefined || backend.path === undefined || path === backend.path
   if (!sameBackends.some(mayGetSamePath)) return true
   // A workload that was renamed or moved to a new port exposes nothing new. So a newly reached workload counts only if
-  // it existed on the old side. A newly reached port of the same workload counts only if the workload already had that
-  // port.
+  // it existed on the old side. A port has moved only if the workload gains the new one and loses the old one.
   return extraTargets.some(({ workload, port }) => {
-    const ports = oldWorkloadPorts?.().get(workload)
-    const wasTarget = baselineTargets.some((one) => one.workload === workload)
-    return ports !== undefined && (!wasTarget || ports.has(port))
+    const [oldPorts, newPorts] = workloadPorts?.().map((side) => side.get(workload)) ?? []
+    const isOldPortGone = baselineTargets.some((one) => one.workload === workload && !newPorts?.has(one.port))
+    return oldPorts !== undefined && (oldPorts.has(port) || !isOldPortGone)
   })
 }
 

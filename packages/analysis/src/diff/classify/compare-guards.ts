@@ -72,7 +72,7 @@ export function changedDetailFindings(oldAnswer: AccessAnswer, newAnswer: Access
   ]
 }
 
-function hasDetailChanged(name: string, oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolean {
+export function hasDetailChanged(name: string, oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolean {
   const [before = '', after = ''] = [oldAnswer.details?.[name], newAnswer.details?.[name]]
   // The TLS Secrets count as changed only if both sides name at least one and the two lists have none in common. The
   // reason is that a listener may list the certificates of several hosts, and an Ingress may rely on another's

@@ -47,7 +47,7 @@ interface EvaluatedRequest {
 export function classifyHost(
   { hostname, sockets, requests }: HostRequests,
   evaluators: readonly [before: RequestEvaluator, after: RequestEvaluator],
-  baseContext: Pick<ClassifyContext, 'oldWorkloadPorts' | 'reportsChangedDenials' | 'mayBeServedElsewhere'>,
+  baseContext: Pick<ClassifyContext, 'workloadPorts' | 'reportsChangedDenials' | 'mayBeServedElsewhere'>,
 ): readonly RequestFinding[] {
   const requestsByAddress = requests.flatMap((sample) => sendFromEachAddress(sample, sockets, evaluators))
   // The kind `entry` makes `classifyDifference` compare whether an external client is admitted.

@@ -63,6 +63,8 @@ export interface ClassifyContext {
    * that does not replace it.
    */
   readonly isEntryPointGone?: boolean
-  /** Returns the workloads of the old side, with their ports. */
-  readonly oldWorkloadPorts?: () => ReadonlyMap<string, ReadonlySet<number>>
+  /** Returns the workloads of the old and of the new side, with their ports. */
+  readonly workloadPorts?: () => readonly [before: PortsByWorkload, after: PortsByWorkload]
 }
+
+type PortsByWorkload = ReadonlyMap<string, ReadonlySet<number>>

@@ -46,11 +46,13 @@ export function answerWithoutBackend(
     }
   // The redirect goes to the same URL over HTTPS, but on an explicit port.
   const isToTlsPort = scheme === 'http' && location.replace(/:\d+\//, '/') === secureUrl
+  // `https://example.org` becomes `https://example.org/`, so that both spellings compare equal.
+  const target = location.replace(/^https?:\/\/[^/?]+$/, '$&/')
   return {
     outcome: 'not-admitted',
     status,
     redirect: isToTlsPort ? 'https' : 'elsewhere',
-    // `https://example.org` becomes `https://example.org/`, so that both spellings compare equal.
-    text: printOutcome({ ...outcome, location: location.replace(/^https?:\/\/[^/?]+$/, '$&/') }),
+    location: target,
+    text: printOutcome({ ...outcome, location: target }),
   }
 }

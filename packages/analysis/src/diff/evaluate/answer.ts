@@ -19,6 +19,8 @@ export interface AccessAnswer {
   readonly status?: number
   /** For `not-admitted`: the target of a redirect. `https` means the same host and path over TLS. */
   readonly redirect?: 'https' | 'elsewhere'
+  /** The URL of a redirect, unless that is the same URL with HTTPS on the default port. */
+  readonly location?: string
   /** The node port, if the Service sets it explicitly. */
   readonly nodePort?: number | undefined
   /**
@@ -33,7 +35,7 @@ export interface AccessAnswer {
   readonly backends?: readonly ReachedBackend[]
   /** The protections that still apply to an admitted client. */
   readonly guards?: readonly Guard[]
-  /** Headers and settings that do not affect access, by name. */
+  /** Headers and settings that do not decide who is admitted, by name. */
   readonly details?: { readonly [name: string]: string | undefined }
   readonly rule?: MatchedRule | undefined
   /** The objects whose fields may have determined the result. */

@@ -1,6 +1,7 @@
 // Queries the names of Services in the cluster DNS of both sides of a diff.
 
-import { type Listener, queryOf, rcodeName, rrType } from '@kubewire/dns-core'
+import { type Listener, queryOf, rrType } from '@kubewire/dns-core'
+import { rcodeName } from '@kubewire/dns-core/internal'
 import { deepEqual, refOf, type Service, snapshotOf, sortedObjects } from '@kubewire/kube-model'
 import { clusterZoneOf } from '../../cluster/corefile.ts'
 import { createClusterDns, withServiceNamespaces } from '../../cluster/dns-server.ts'

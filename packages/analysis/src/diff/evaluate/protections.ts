@@ -11,8 +11,9 @@
 // - `toReproductionCommand`: turns the request's `curl` command into one that demonstrates the loss.
 
 import { keyOf, type Service } from '@kubewire/kube-model'
-import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
+import type { Model, SimulatedRequest, Trace } from '@kubewire/nginx-gen'
 import type { Protections } from '@kubewire/nginx-gen/gateway'
+import { isInspected } from '@kubewire/nginx-gen/internal'
 import type { Guard } from './answer.ts'
 import { corsGuard } from './cors.ts'
 

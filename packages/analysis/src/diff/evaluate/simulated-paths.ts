@@ -8,9 +8,10 @@
 // filters). `features` are a location's settings from annotations, and `model.plain` has their defaults.
 
 import { type ClusterSnapshot, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
-import { type Backend, defaultBackendName, type Model, printOutcome, type Trace } from '@kubewire/nginx-gen'
+import { type Backend, type Model, printOutcome, type Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import type { ControllerSimulation, RequestBranch } from '@kubewire/nginx-gen/internal'
+import { defaultBackendName } from '@kubewire/nginx-gen/internal'
 import { extractAccessControls } from '../../engine/access/auth-requirements.ts'
 import {
   servicesExposingNginx,

@@ -3,7 +3,8 @@
 // settings.
 
 import { type ClusterSnapshot, type Ingress, type ObjectRef, printRef } from '@kubewire/kube-model'
-import { annotations, ingressFeatures, type Model } from '@kubewire/nginx-gen'
+import { annotations, type Model } from '@kubewire/nginx-gen'
+import { ingressFeatures } from '@kubewire/nginx-gen/internal'
 import { flattenValue } from '../report/flatten-value.ts'
 
 /**

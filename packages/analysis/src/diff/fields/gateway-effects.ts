@@ -9,6 +9,7 @@ import { servedRules } from '../../input/served-routes.ts'
 import { type DiffSide, hasGatewayObjects, isGatewayApiMigration } from '../evaluate/sides.ts'
 import { diffEffects, type EffectChange, effectPerField, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
+import { touchedObjects } from '../uncompared/touched-input.ts'
 import { gatewayErrorEffects } from './gateway-errors.ts'
 import { describeMigrationLimits, describeUnservedRoutes } from './gateway-gaps.ts'
 
@@ -43,6 +44,11 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
     .flatMap(({ model }) => model.servers.flatMap(({ host, aliases }) => [host, ...aliases]))
     .filter((host) => hasIngressHost(sides[0].model, host) !== hasIngressHost(sides[1].model, host))
     .filter((host) => coveringHostnames(host).some((name) => routeHostnames.has(name)))
+  const touchesRouting = touchedObjects([sides[0].input, sides[1].input]).some(
+    (one) => one.kind === 'Ingress' || gatewayKindOf(one),
+  )
+  // An edit of the controller's ConfigMap can stop an unchanged Gateway.
+  const untouchedLines = touchesRouting ? [] : describeUnservedRoutes(sides[0])
   const isOnBothSides = before.length > 0 && after.length > 0
   return {
     isMigration,
@@ -51,7 +57,7 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
     specChanges: isOnBothSides ? diffEffects(before.flatMap(specEffects), after.flatMap(specEffects)) : [],
     notCompared: [
       ...(isMigration || moved.length > 0 ? describeMigrationLimits(sides, inputs, isMigration) : []),
-      ...describeUnservedRoutes(sides[1]),
+      ...describeUnservedRoutes(sides[1]).filter((line) => !untouchedLines.includes(line)),
     ],
   }
 }

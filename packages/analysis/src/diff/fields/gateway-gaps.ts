@@ -3,9 +3,8 @@
 // it. In a migration between Ingress and Gateway API, only one side has Ingresses.
 
 import { deepEqual, type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
-import { settings } from '@kubewire/nginx-gen'
 import { gatewayFaults, hasIngressHost } from '@kubewire/nginx-gen/gateway'
-import { routeExceptions } from '@kubewire/nginx-gen/internal'
+import { routeExceptions, settings } from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printCountAndNames } from '../../input/describe-skipped.ts'
 import type { Input } from '../../input/input.ts'

@@ -2,7 +2,8 @@
 // plugin's zones cannot be enumerated, so a simulated DNS server is queried for the hostnames of Ingresses, Gateway API
 // routes, Services and Nodes.
 
-import { type DnsServer, isUnder, printRecord, queryOf, rrType } from '@kubewire/dns-core'
+import { type DnsServer, queryOf, rrType } from '@kubewire/dns-core'
+import { isUnder, printRecord } from '@kubewire/dns-core/internal'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { ObservedEffect } from '../report/effect.ts'

@@ -5,8 +5,8 @@
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, joinHostPort } from '@kubewire/kube-model'
-import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
-import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import type { Model, Server } from '@kubewire/nginx-gen'
+import { backendsByName, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
 import { endpointDeterminingFields } from '../../input/slices-of.ts'
 import { printHttpOutcome } from '../../layers/http-request.ts'

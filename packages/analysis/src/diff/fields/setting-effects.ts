@@ -14,13 +14,8 @@
 // - `findCauses`: returns the annotations or ConfigMap that set the value.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
-import {
-  type Backend,
-  type Location,
-  type Model,
-  type Server,
-  settings as settingDefinitions,
-} from '@kubewire/nginx-gen'
+import type { Backend, Location, Model, Server } from '@kubewire/nginx-gen'
+import { settings as settingDefinitions } from '@kubewire/nginx-gen/internal'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'

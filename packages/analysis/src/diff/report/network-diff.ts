@@ -22,14 +22,14 @@ export interface NetworkDiff {
   readonly opened: readonly EffectChange[]
   /** Every other change of policies, routes, Service rules and DNS records. */
   readonly changes: readonly EffectChange[]
-  /** Descriptions of input that could not be compared and may differ. */
+  /** Descriptions of input that the change touches, and that could not be compared. */
   readonly notCompared: readonly string[]
   /**
    * Set if some of the input in `notCompared` is known to differ. It is also set if a connection may be cut, but the
    * input does not show for certain.
    */
   readonly hasUncomparedChanges?: boolean
-  /** The entries of `notCompared` that set `hasUncomparedChanges`. The other entries are unchanged or harmless. */
+  /** The entries of `notCompared` that set `hasUncomparedChanges`. The other entries need no review. */
   readonly uncomparedChanges?: readonly string[]
   /**
    * The entries of `notCompared` that changed but are recorded in the file of accepted changes. They do not fail a CI

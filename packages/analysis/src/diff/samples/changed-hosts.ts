@@ -3,7 +3,8 @@
 
 import { deepEqual, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
-import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
+import type { Model, Server } from '@kubewire/nginx-gen'
+import { backendsByName, settings } from '@kubewire/nginx-gen/internal'
 import { servicesExposingNginx } from '../../engine/clients/client-address.ts'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import { replacesClientAddress } from '../../input/access.ts'

@@ -4,7 +4,8 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
-import { type Backend, backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
+import type { Backend, Model, Server } from '@kubewire/nginx-gen'
+import { backendsByName } from '@kubewire/nginx-gen/internal'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import { regexExample } from '../../layers/regex-example.ts'
 import {

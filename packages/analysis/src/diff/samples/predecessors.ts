@@ -1,5 +1,6 @@
 // Pairs a workload that only the new side has with its *predecessor*: a workload that only the old side has, and that
-// was behind the same Service or had the same name or labels. So a workload is compared across a rename or a change of kind.
+// was behind the same Service or had the same name or labels. Failing that, it had the same name in another namespace.
+// So a workload is compared across a rename, a change of kind or a move.
 
 import { keyOf, printRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
@@ -16,19 +17,22 @@ const specDigestsOf = memoizeByIdentity((spec: object) => leafDigests(spec))
 export const predecessorsOf: (before: Input) => (after: Input) => ReadonlyMap<string, string> = memoizeByIdentity(
   (before: Input) =>
     memoizeByIdentity((after: Input) => {
-      const removed = Map.groupBy(placesOfWorkloadsOnlyIn(before, after), ({ place }) => place)
+      const oldPlaces = placesOfWorkloadsOnlyIn(before, after)
+      const removed = Map.groupBy(oldPlaces, ({ place }) => place)
+      const moved = Map.groupBy(oldPlaces, ({ pod }): string | undefined => pod.ref.name)
       const added = Map.groupBy(placesOfWorkloadsOnlyIn(after, before), ({ name }) => name)
       return new Map(
         [...added].flatMap(([name, places]) => {
           const labels = Object.entries(places[0]?.pod.labels ?? {})
           const fields = Object.entries(specDigestsOf(places[0]?.pod.spec ?? {}))
-          const candidates = places
-            .flatMap(({ place }) => removed.get(place) ?? [])
-            .map(({ name, pod }) => ({
+          const neighbours = places.flatMap(({ place }) => removed.get(place) ?? [])
+          const candidates = (neighbours.length > 0 ? neighbours : (moved.get(places[0]?.pod.ref.name) ?? [])).map(
+            ({ name, pod }) => ({
               name,
               equalLabels: labels.filter(([key, value]) => pod.labels[key] === value).length,
               equalFields: fields.filter(([path, digest]) => specDigestsOf(pod.spec)[path] === digest).length,
-            }))
+            }),
+          )
           const [closest] = candidates.sort((a, b) => b.equalLabels - a.equalLabels || b.equalFields - a.equalFields)
           return closest ? [[name, closest.name] as const] : []
         }),

@@ -149,6 +149,7 @@ function policyRelevantState(
   if (peer.kind !== 'pod') return undefined
   const { labels, namespace, spec } = peer.pod
   return [
+    namespace,
     selectableLabels(labels, words),
     spec.hostNetwork,
     spec.containers?.map(({ ports }) => ports),

@@ -9,16 +9,17 @@ import { digestOf, leafDigests, parseYamlOrKeepText } from '../../input/digest.t
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { predecessorsOf } from '../samples/predecessors.ts'
+import { accessSettingNames, looksLikeAccessControl } from './access-words.ts'
 import {
   type ChangedValues,
   compareDigests,
   type DigestsByPath,
   type NamedDigests,
   titledListLines,
-} from './changed-values.ts'
+} from './compare-digests.ts'
 import { createProxyConfigMapFilter, nameWithoutKustomizeHash } from './known-proxies.ts'
-import { accessSettingNames, looksLikeAccessControl } from './may-be-harmless.ts'
-import { comparableContentOf } from './not-modelled.ts'
+import { hasUnresolvedReferrer } from './unresolved-references.ts'
+import { comparableContentOf } from './whole-objects.ts'
 
 /**
  * Returns the report lines for changed application settings.
@@ -40,18 +41,18 @@ export function applicationSettingChanges(
       deepEqual(comparableContentOf(oldMap), comparableContentOf(newMap))
     )
       return []
-    // A ConfigMap that configures a proxy or network plugin is reported separately, by uncompared.ts.
+    // A ConfigMap that configures a proxy or network plugin is reported separately, by report-lines.ts.
     return [oldMap, newMap].some(configuresProxy) ? [] : { name, oldMap, newMap }
   })
   const workloads = pairWorkloads(before, after)
   // A `NamedDigests` is an object's name, with a digest of each of its values by path.
   const oldSettings = [
-    ...changedConfigMaps.map(({ name, oldMap }): NamedDigests => [name, configMapAccessDigests(oldMap)]),
+    ...changedConfigMaps.map(({ name, oldMap }): NamedDigests => [name, configMapAccessDigests(oldMap, after)]),
     ...workloads.map(({ name, before }): NamedDigests => [name, containerAccessDigests(before)]),
     ...passwordFilesOfSecretsInBoth(before, after),
   ]
   const newSettings = [
-    ...changedConfigMaps.map(({ name, newMap }): NamedDigests => [name, configMapAccessDigests(newMap)]),
+    ...changedConfigMaps.map(({ name, newMap }): NamedDigests => [name, configMapAccessDigests(newMap, after)]),
     ...workloads.map(({ name, after }): NamedDigests => [name, containerAccessDigests(after)]),
     ...passwordFilesOfSecretsInBoth(after, before),
   ]
@@ -73,7 +74,8 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
 
 /**
  * Returns the htpasswd files of each Secret that `other` also contains. Other keys, such as `AUTH_TOKEN`, mostly hold
- * the application's own credentials.
+ * the application's own credentials. If the login of an unresolved route uses the Secret, all keys count but
+ * those of a server's certificate.
  */
 function passwordFilesOfSecretsInBoth(input: Input, other: Input): readonly NamedDigests[] {
   const secretsOf = ({ objects }: Input): readonly KubeObject[] => objects.filter(({ kind }) => kind === 'Secret')
@@ -82,7 +84,9 @@ function passwordFilesOfSecretsInBoth(input: Input, other: Input): readonly Name
     .filter(([name]) => namesInOtherInput.has(name))
     .map(([name, definitions]) => {
       const entries = definitions.map(withApiDefaults).flatMap(({ data }: Secret) => Object.entries(data ?? {}))
-      const files = [...Map.groupBy(entries, ([key]) => key)].filter(([key]) => /htpasswd/i.test(key))
+      const isForLogin = definitions.some((one) => [input, other].some((side) => hasUnresolvedReferrer(side, one)))
+      const counts = (key: string): boolean => /htpasswd/i.test(key) || (isForLogin && !/^tls\.(?:crt|key)$/.test(key))
+      const files = [...Map.groupBy(entries, ([key]) => key)].filter(([key]) => counts(key))
       return [name, Object.fromEntries(files.map(([key, versions]) => [key, digestOf(versions)]))]
     })
 }
@@ -126,9 +130,12 @@ function containerAccessDigests(definitions: readonly KubeObject[]): DigestsByPa
 
 /**
  * Returns digests of a ConfigMap's settings whose names suggest access control. The ingress controller's own access
- * settings (`accessSettingNames`) are skipped, because `diff` simulates their effect.
+ * settings (`accessSettingNames`) are skipped, because `diff` simulates their effect. It cannot do so for a route or
+ * Gateway that lacks the value of a variable, so all keys count if one of those names the ConfigMap.
  */
-function configMapAccessDigests({ data }: ConfigMap): DigestsByPath {
+function configMapAccessDigests(configMap: ConfigMap, input: Input): DigestsByPath {
+  const { data } = configMap
+  if (hasUnresolvedReferrer(input, configMap)) return leafDigests(data ?? {})
   return Object.fromEntries(
     Object.entries(data ?? {})
       .filter(([key]) => !accessSettingNames.has(key))

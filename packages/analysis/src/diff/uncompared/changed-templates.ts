@@ -7,10 +7,10 @@
 import { deepEqual } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
-import { type ChangedValues, differingPaths, printPaths } from './changed-values.ts'
-import { deployedFieldsOf, isKustomizationFile } from './deployed-fields.ts'
+import { type ChangedValues, differingPaths, printPaths } from './compare-digests.ts'
 import { proxyDirectivePattern, proxyNamePattern } from './known-proxies.ts'
 import { withHelpersInPlace } from './template-lines.ts'
+import { deployedFieldsOf, isKustomizationFile } from './unread-file-fields.ts'
 
 const networkingKind =
   /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g

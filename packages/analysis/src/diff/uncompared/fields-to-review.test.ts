@@ -6,7 +6,7 @@ import { object } from '../../fixtures/objects.ts'
 import { toInput } from '../../input/to-input.ts'
 import { classifyChangedTemplates } from './changed-templates.ts'
 import { harmlessFields, judgedFields, pathsOf } from './field-tables.ts'
-import { findUncomparedChanges, findUnjudgedChanges } from './uncompared.ts'
+import { findUncomparedChanges, findUnjudgedChanges } from './report-lines.ts'
 
 const empty = toInput([])
 const differs = (sides) =>

@@ -4,8 +4,8 @@ import { deepEqual, type Ingress } from '@kubewire/kube-model'
 import type { GatewayRoute, RouteRule } from '@kubewire/kube-model/gateway'
 import { listIngressPathRules } from '../../engine/ingress/ingress-rules.ts'
 import { printObjectRef } from '../../input/environments.ts'
+import { accessImpactByAnnotation } from './access-impact.ts'
 import type { ObjectValues } from './object-values.ts'
-import { accessImpactByAnnotation } from './unsimulated-values.ts'
 
 /** Removes each value of an added or removed object that the other side has for the same hosts and paths. */
 export function withoutMovedValues(

@@ -1,5 +1,5 @@
-// Matches the remote bases of kustomizations between the two sides of a diff, for uncompared.ts. The version is part of
-// the URL, so an upgrade would otherwise look like one base removed and another added.
+// Matches the remote bases of kustomizations between the two sides of a diff. The version is part of the URL,
+// so an upgrade would otherwise look like one base removed and another added.
 
 import type { Skipped } from '../../input/input.ts'
 

@@ -1,11 +1,10 @@
 // Determines which objects the sample requests of `kubewire diff` exercised on its two sides, the old and the new
-// input. A change to any other object may go unnoticed, so unsimulated.ts compares its settings as written.
+// input. A change to any other object may go unnoticed, so its settings are compared as written.
 
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { listIngressPathRules, nginxAnnotationPrefix } from '../../engine/ingress/ingress-rules.ts'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
-import type { Input } from '../../input/input.ts'
 import { placeholderPattern } from '../../input/repository-files.ts'
 import { settingRefsOf } from '../../input/settings-references.ts'
 import { valuesAt } from '../../input/values-at.ts'
@@ -43,7 +42,7 @@ export function buildRequestCoverage(
 ): RequestCoverage {
   const inputs = [sides[0].input, sides[1].input] as const
   const changed = differingObjects(inputs)
-  const unreached = new Set(inputs.flatMap((input) => objectsWithUnreachedRules(input, reachedRuleIds, changed)))
+  const unreached = new Set(sides.flatMap((side) => objectsWithUnreachedRules(side, reachedRuleIds, changed)))
   const unserved = new Set(sides.flatMap(listUnservedObjects))
   const notSimulated = new Set([...unserved, ...sides.flatMap(unsimulatedIngresses).map(nameOf)])
   const behindUnserved = new Set(
@@ -93,18 +92,19 @@ function parentGatewayKeys({ metadata, spec }: GatewayRoute): readonly string[] 
  * GRPCRoutes. This happens if no sample matches the rule's regex, or if another rule shadows it.
  */
 function objectsWithUnreachedRules(
-  { snapshot }: Input,
+  side: DiffSide,
   reachedRuleIds: ReadonlySet<string>,
   changedObjectsByName: ReadonlyMap<string, unknown>,
 ): readonly string[] {
+  const { snapshot } = side.input
+  const unsimulated = new Set(unsimulatedIngresses(side).map(nameOf))
+  const isSimulatedCanary = (ingress: KubeObject): boolean =>
+    ingress.metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] === 'true' && !unsimulated.has(nameOf(ingress))
   const ofIngresses = listIngressPathRules(
     [...snapshot.ingresses].filter((ingress) => changedObjectsByName.has(nameOf(ingress))),
   )
     // Skip default backends and canaries, because `reachedRuleIds` never lists them as the rule that matched.
-    .filter(
-      ({ pathType, ingress }) =>
-        pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
-    )
+    .filter(({ pathType, ingress }) => pathType !== 'default' && !isSimulatedCanary(ingress))
     // The entries of `reachedRuleIds` are like `Ingress shop/web /path` and `HTTPRoute shop/web spec.rules[0]`.
     .filter(({ ingress, path }) => !reachedRuleIds.has(`${nameOf(ingress)} ${path || '/'}`))
   const ofRoutes = gatewayRoutesOf(snapshot)

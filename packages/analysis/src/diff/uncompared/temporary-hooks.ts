@@ -1,7 +1,7 @@
 // Compares the hooks that exist only while Helm or Argo CD deploys, such as a NetworkPolicy for a migration.
 
 import type { Input, InternalInput } from '../../input/input.ts'
-import type { NamedDigests } from './changed-values.ts'
+import type { NamedDigests } from './compare-digests.ts'
 import { guardedDigests } from './guarded-objects.ts'
 
 /** Returns the digests of the hooks' fields on each side. Like guarded objects, hooks are not simulated. */

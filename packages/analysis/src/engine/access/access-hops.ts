@@ -5,8 +5,8 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '@kubewire/kube-model/internal'
-import { type Backend, defaultBackendName, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
-import { type Decision, findUndecided, printUndecided } from '@kubewire/nginx-gen/internal'
+import type { Backend, Model, SimulatedRequest, Trace } from '@kubewire/nginx-gen'
+import { type Decision, defaultBackendName, findUndecided, printUndecided } from '@kubewire/nginx-gen/internal'
 import { missingSetting, unsimulated } from '../../cluster/doubt-reason.ts'
 import { allowsWholeIpFamily } from '../../input/access.ts'
 import {

@@ -14,7 +14,12 @@ vi.mock('../clients/client.ts', async (importOriginal) => {
 })
 
 const ranges = Array.from({ length: 200 }, (_, at) => `52.0.${at}.0/25`)
-const snatCause = { object: { kind: 'Service', name: 'front' }, field: 'spec.externalTrafficPolicy', fix: 'set Local' }
+const snatCause = {
+  object: { kind: 'Service', name: 'front' },
+  field: 'spec.externalTrafficPolicy',
+  fix: 'set Local',
+  isByNode: true,
+}
 
 it.each([
   ['no way around it', {}, undefined, 'fails'],

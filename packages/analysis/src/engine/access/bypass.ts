@@ -74,7 +74,7 @@ function findBypass({ input }: ExplainContext, request: WebRequest, check: Addre
   const { header, trustedProxies } = rules
   const client = request.clientIp?.text ?? sampleInternetAddress
   const snat = rules.usesProxyProtocol ? undefined : request.snatCause
-  const nodeRanges = snat ? (snat.balancer ? privateRanges : possibleNodeRanges(input)) : []
+  const nodeRanges = [...(snat?.balancer ? privateRanges : []), ...(snat?.isByNode ? possibleNodeRanges(input) : [])]
   const lists = [...check.lists, ...rules.ranges.map((range) => [range]), trustedProxies]
   const candidates = once(() => candidateAddresses([...lists, nodeRanges]))
   // A question that sets the header is about that one request.
@@ -106,7 +106,7 @@ function findBypass({ input }: ExplainContext, request: WebRequest, check: Addre
   const cause = { object, field, fix, reason: invalidField(field) }
   const seen = (node: string): string =>
     balancer
-      ? `behind the AWS load balancer of ${printRef(object)}, nginx may see its address, such as ${node}`
+      ? `behind the load balancer of ${printRef(object)}, nginx may see its address, such as ${node}`
       : `behind the traffic policy Cluster of ${printRef(object)}, nginx may see a node's address, such as ${node}`
   // A Service has IPv4 unless it asks otherwise.
   const families = [4, request.clientIp?.family]

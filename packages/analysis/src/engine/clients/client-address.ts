@@ -50,9 +50,13 @@ export function servicesExposingNginx(
  * balancers with IP targets, which bypass kube-proxy. Returns none if nginx takes the address from the PROXY protocol
  * or a header.
  */
-export function servicesWithSnat(services: readonly Service[], { settings }: Model): readonly Service[] {
-  if (settings['use-proxy-protocol'] || settings['use-forwarded-headers'] || settings['enable-real-ip']) return []
-  return services.filter(replacesClientAddress)
+export function servicesWithSnat(services: readonly Service[], model: Model): readonly Service[] {
+  return usesPeerAddress(model) ? services.filter(replacesClientAddress) : []
+}
+
+/** Reports whether nginx takes the connection's source for the client, and not the PROXY protocol or a header. */
+export function usesPeerAddress({ settings }: Model): boolean {
+  return !(settings['use-proxy-protocol'] || settings['use-forwarded-headers'] || settings['enable-real-ip'])
 }
 
 /** Returns the Services behind which nginx sees a node's address, unless a forwarding header replaces it. */

@@ -3,7 +3,7 @@
 
 import { type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
 import { findObjectWithClosestName, printObjectName } from '@kubewire/kube-model/internal'
-import { ArgumentError } from '../../errors.ts'
+import { ArgumentError, UnknownNameError } from '../../errors.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { parseConnectionEnd } from '../../layers/connection-end.ts'
@@ -88,7 +88,7 @@ function impliedNamespace(
   const namespaces = [...new Set(podsWithName.map((pod) => pod.namespace))]
   if (namespaces.includes(defaultNamespace)) return defaultNamespace
   if (namespaces.length <= 1) return namespaces[0] ?? defaultNamespace
-  throw new ArgumentError(
+  throw new UnknownNameError(
     `${prefix}/${name} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`,
   )
 }
@@ -140,7 +140,7 @@ function missingClientHop(
     // return the verdict `unknown` with its own suggested fix, so the empty `fix` is not used.
     return missingObjectHop({ ...context, inputHasAll: () => false }, 'client', client, { fix: '' }, hint)
   const existing = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
-  throw new ArgumentError(`${kind} ${writtenName} is not in the input${hint ?? `; there is ${existing}`}`)
+  throw new UnknownNameError(`${kind} ${writtenName} is not in the input${hint ?? `; there is ${existing}`}`)
 }
 
 /** In a live cluster, returns the Pods that the selector of the first workload in `matches` selects. */

@@ -2,6 +2,7 @@
 // not resolve. `zone` is the cluster domain with its final dot: `cluster.local.`.
 
 import type { ObjectRef } from '@kubewire/kube-model'
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { ExplainContext } from '../explain-context.ts'
 
@@ -31,6 +32,8 @@ export function guessIntendedService(
   // The name is `SERVICE.NAMESPACE` or `POD.SERVICE.NAMESPACE`.
   if (labels.length <= 3 && snapshot.services.get(secondLast, last) !== undefined) return ref(secondLast, last)
   if (labels.length > 2 || isIngressOrRouteHost(context, normalizedName)) return undefined
+  // A route without host names has that of its listener.
+  if (isListenerHost(snapshot, normalizedName)) return undefined
   // `POD.SERVICE` names a Pod of a headless Service in the client's namespace.
   if (snapshot.services.get(last, namespace)?.spec?.clusterIP === 'None') return ref(last, namespace)
   // The last label may be a top-level domain, even if a namespace has that name.
@@ -49,4 +52,9 @@ export function isIngressOrRouteHost({ snapshot }: Pick<ExplainContext, 'snapsho
     [...snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)) ||
     gatewayRoutesOf(snapshot).some(({ spec }) => spec?.hostnames?.includes(host))
   )
+}
+
+function isListenerHost({ gateways, listenerSets }: GatewaySnapshot, host: string): boolean {
+  const parents = [...(gateways ?? []), ...(listenerSets ?? [])]
+  return parents.some(({ spec }) => spec?.listeners?.some(({ hostname }) => hostname === host))
 }

@@ -2,7 +2,8 @@
 // name with the Pod's search list, and sends the queries to an in-process DNS server that runs the Corefile.
 // This is the only asynchronous part of the trace, so it runs before the other steps.
 
-import { explainQuery, type Listener, printRecord, queryOf, rrType } from '@kubewire/dns-core'
+import { explainQuery, type Listener, queryOf, rrType } from '@kubewire/dns-core'
+import { printRecord } from '@kubewire/dns-core/internal'
 import { type Explanation, type Ip, parseIp } from '@kubewire/kube-model'
 import { clusterZoneOf } from '../../cluster/corefile.ts'
 import { createClusterDns, plainDnsListener, withServiceNamespaces } from '../../cluster/dns-server.ts'

@@ -1,6 +1,6 @@
 // Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
 
-import type { ObjectRef } from '@kubewire/kube-model'
+import { type ObjectRef, printPercent } from '@kubewire/kube-model'
 import {
   type GatewaySnapshot,
   gatewayGroup,
@@ -8,25 +8,41 @@ import {
   type ResolvedRule,
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
-import { missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
+import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
+import { invalidField, missingObject, unsimulated } from '../../cluster/doubt-reason.ts'
+import { placeholderFix } from '../../input/repository-files.ts'
 import { backendRefsWithWeight } from '../../input/served-routes.ts'
-import { caRefsOf, extensionRefsOf, findMissingReference } from '../../input/settings-references.ts'
+import {
+  caRefsOf,
+  extensionRefsOf,
+  findMissingReference,
+  quotesSecretVariable,
+} from '../../input/settings-references.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { failingHop, type Hop, needing, unknownHop } from '../hop.ts'
 import { continueAfter, nextStep, type StepPlan, splitTraffic } from '../plan.ts'
 import { printBackendNeed } from '../web/backend-hop.ts'
+import { keepChosenBackend, routeBackendId } from '../web/chosen-backend.ts'
 import type { ParentGateway } from './gateway-checks.ts'
 
 /** Lists the backends that receive traffic, with their percentages if there are several. */
 export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string {
   const references = backendRefsWithWeight(backendRefs).map(({ reference }) => reference)
   const total = references.reduce((sum, { weight = 1 }) => sum + weight, 0)
-  const share = (weight: number): string =>
-    references.length === 1 ? '' : ` (${Number(((100 * weight) / total).toPrecision(3))}%)`
+  const share = (weight: number): string => (references.length === 1 ? '' : ` (${printPercent(weight / total)})`)
   return (
     references.map(({ kind = 'Service', name, weight = 1 }) => `${kind} ${name}${share(weight)}`).join(' and ') ||
     'no backend'
+  )
+}
+
+/** Returns the ID of each backend of these rules that has a positive weight. */
+export function listBackendIds({ ref, object }: ResolvedRoute, rules: readonly ResolvedRule[]): readonly string[] {
+  return rules.flatMap(({ index }) =>
+    backendRefsWithWeight(object.spec?.rules?.[index]?.backendRefs).map(({ reference }) =>
+      routeBackendId(ref, isStreamRouteKind(ref.kind) ? undefined : index, reference),
+    ),
   )
 }
 
@@ -35,19 +51,22 @@ export function planRouteBackends(
   context: ExplainContext,
   parent: ParentGateway,
   from: FlowEnd,
-  { ref, object }: ResolvedRoute,
+  route: ResolvedRoute,
   rules: readonly ResolvedRule[],
 ): StepPlan {
-  const branches = rules.flatMap(({ index, targets }) =>
+  const { ref, object } = route
+  const backends = rules.flatMap(({ index, targets }) =>
     // `targets` has the resolved forms of the backendRefs with a positive weight, in the same order.
-    backendRefsWithWeight(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex) =>
-      planBackendRef(context, parent, from, {
-        origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
-        reference,
-        target: targets[targetIndex] ?? targets[0],
-        settingRefs: settingRefsOfBackend(context, object.spec?.rules?.[index] ?? {}, reference, ref.namespace),
-      }),
-    ),
+    backendRefsWithWeight(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex) => ({
+      origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
+      reference,
+      target: targets[targetIndex] ?? targets[0],
+      settingRefs: settingRefsOfBackend(context, object.spec?.rules?.[index] ?? {}, reference, ref.namespace),
+    })),
+  )
+  const ids = listBackendIds(route, rules)
+  const branches = keepChosenBackend(context, backends, (_, at) => ids[at]).map((backend) =>
+    planBackendRef(context, parent, from, backend),
   )
   if (branches.length > 0) return [splitTraffic(branches, 'backends')]
   return [
@@ -124,6 +143,8 @@ function planBackendRef(
     const need = `a grant from ${route.kind}s of ${route.namespace} to ${printBackendNeed({ service, port, protocol })}`
     return [needing(missingGrantHop(context, problem, service), need)]
   }
+  if (quotesSecretVariable(target.failure, context.snapshot, settingRefs))
+    return [unknownHop('route', { ...problem, reason: invalidField(origin.field), fix: placeholderFix }), ...plan]
   const missing = findMissingReference(context.snapshot, settingRefs)
   if (nginxModel !== undefined && missing !== undefined && !context.inputHasAll(missing.kind, missing.namespace))
     return [missingObjectHop(context, 'route', missing, { fix: `create the ${missing.kind}` }), ...plan]

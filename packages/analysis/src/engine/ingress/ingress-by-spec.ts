@@ -9,6 +9,7 @@ import type { FlowEnd } from '../../policy/network-policy.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { continueUnlessFailed, type Hop, passingHop, unknownHop, weakenHop } from '../hop.ts'
 import type { RouteResult } from '../plan.ts'
+import { ingressBackendId, withRuleBackends } from '../web/chosen-backend.ts'
 import type { WebRequest } from '../web/web-request.ts'
 import {
   type IngressPathRule,
@@ -81,7 +82,8 @@ export function routeByIngressSpec(
     `${printRef(object)} path ${rule.path || '(default)'} leads to Service ${rule.backend?.service?.name ?? '(none)'}`,
     [object],
   )
-  return { plan: continueUnlessFailed([matchedRuleHop, ...unknownHops], () => planIngressBackend(from, rule)) }
+  const plan = continueUnlessFailed([matchedRuleHop, ...unknownHops], () => planIngressBackend(from, rule))
+  return withRuleBackends(context, { plan }, () => [ingressBackendId(object, rule.path || '/')])
 }
 
 /**

@@ -4,6 +4,7 @@
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import { invalidField } from '../../cluster/doubt-reason.ts'
+import { placeholderFix, variablesIn } from '../../input/repository-files.ts'
 import { accessControlFields, type FieldLocator } from '../access/access-hops.ts'
 import { type ExplainContext, missingObjectHop } from '../explain-context.ts'
 import { failingHop, type Hop, unknownHop } from '../hop.ts'
@@ -45,6 +46,9 @@ export function configProblemHop(context: ExplainContext, problem: Problem, what
       field,
       fix: `create the ${problem.missing.kind}`,
     })
+
+  if (field.endsWith('-secret"]') && variablesIn(message).length > 0)
+    return unknownHop('route', { what, object, field, message, reason: invalidField(field), fix: placeholderFix })
 
   // Manifest files often contain placeholders for credentials or for the URL of the auth service. An invalid value is
   // therefore a certain failure only if the input is known to have all Secrets of the namespace.

@@ -3,8 +3,13 @@
 // generate. For any other Ingress, they come from the spec.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
-import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
-import { isCanary as hasCanaryAnnotation } from '@kubewire/nginx-gen/internal'
+import type { Route } from '@kubewire/nginx-gen'
+import {
+  backendsByName,
+  defaultBackendName,
+  isCanary as hasCanaryAnnotation,
+  ingressFeatures,
+} from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../cluster/controllers.ts'
 import { resolveCluster } from '../../cluster/resolve-cluster.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'

@@ -81,7 +81,7 @@ it.each([
 it('names the workloads behind a Service, and none for an ExternalName', () => {
   expect(survey().workloads).toEqual([{ kind: 'Deployment', namespace: 'shop', name: 'api' }])
   const alias = service('shop/api', { type: 'ExternalName', externalName: 'a.example', selector: undefined })
-  expect(survey(alias)).toEqual({ workloads: [], called: [] })
+  expect(survey(alias)).toEqual({ workloads: [], called: [], isController: false })
 })
 
 it('names no workload for a selector that finds none, nor for an endpoint outside the cluster', () => {
@@ -92,7 +92,7 @@ it('names no workload for a selector that finds none, nor for an endpoint outsid
 })
 
 it('knows nothing of a Service that is not in the input, or has no port', () => {
-  expect(createServiceCallersLookup(toInput([]))(api)).toEqual({ workloads: [], called: [] })
+  expect(createServiceCallersLookup(toInput([]))(api)).toEqual({ workloads: [], called: [], isController: false })
   expect(survey(service('shop/api', { ports: undefined })).called).toEqual([])
 })
 

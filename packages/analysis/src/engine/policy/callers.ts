@@ -13,6 +13,8 @@ import { typicalDnsPod } from '../../policy/network-policy.ts'
 import { peerOf } from '../clients/peers.ts'
 import { createExplainContext, type ExplainContext } from '../explain-context.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from '../service/service-endpoints.ts'
+import { gatewayOfService } from '../web/controller-pods.ts'
+import { isController } from '../web/controller-service.ts'
 import { buildCallees, type Callee, evaluatePolicyAccess, indexClientPods, type PolicyAccess } from './connections.ts'
 
 /** A group of clients that NetworkPolicy treats alike. */
@@ -43,6 +45,8 @@ export interface ServiceCallers {
    * endpoints.
    */
   readonly called: readonly PortsWithCallers[]
+  /** True if the Service's Pods are an ingress controller or Gateway, past which `explain` follows a connection. */
+  readonly isController: boolean
 }
 
 /**
@@ -68,12 +72,13 @@ export function createServiceCallersLookup(input: Input): (service: ObjectRef) =
     const servicePorts = portsByService.get(printRef(service)) ?? portsWithoutKnownPods(context, service)
     const perPort = servicePorts.map((callee) => ({ callee, callers: groupAllowedCallers(context, clients, callee) }))
     const pods = servicePorts.flatMap(({ endpoints }) =>
-      endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
+      endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod] : [])),
     )
     // A placeholder Pod has its Service as its `ref`, and is not a workload.
-    const workloads = new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref]))
+    const workloads = new Map(pods.filter(({ ref }) => ref.kind !== 'Service').map(({ ref }) => [printRef(ref), ref]))
     return {
       workloads: [...workloads.values()],
+      isController: pods.some(isController) || servicePorts.some((one) => one.service && gatewayOfService(one.service)),
       // Merge the ports that allow the same clients.
       called: [...Map.groupBy(perPort, ({ callers }) => JSON.stringify(callers)).values()].map((group) => ({
         ports: group.map(({ callee }) => portLabel(callee)),

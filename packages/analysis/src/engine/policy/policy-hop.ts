@@ -2,13 +2,14 @@
 // denied, the policy that comes closest to allowing it is reported as the cause.
 
 import { type Explanation, printRef, refOf } from '@kubewire/kube-model'
-import { placeholderFix } from '../../cluster/doubt.ts'
-import { invalidField } from '../../cluster/doubt-reason.ts'
-import { placeholderPattern } from '../../input/repository-files.ts'
+import type { Doubt } from '../../cluster/doubt.ts'
+import { invalidField, unreviewed } from '../../cluster/doubt-reason.ts'
+import { reviewedEntryOf } from '../../input/private-entries.ts'
+import { placeholderFix, placeholderPattern } from '../../input/repository-files.ts'
 import type { Direction, Flow, PolicyMatch } from '../../policy/network-policy.ts'
 import type { PolicyDecision, RuleResult } from '../../policy/policy-index.ts'
 import { otherApiPolicyRef } from '../../policy/undecided-policies.ts'
-import { printPeer } from '../clients/peers.ts'
+import { isExternalClient, printPeer } from '../clients/peers.ts'
 import type { ExplainContext } from '../explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from '../hop.ts'
 import type { ServiceCall, StepInputs } from '../plan.ts'
@@ -55,7 +56,9 @@ function checkDirection(
   if (!verdict) {
     const denial = { context, flow, direction, decision, pod: selectedEnd.pod, peerEnd, traffic, call }
     const what = `NetworkPolicy denies ${traffic} for ${printRef(selectedEnd.pod.ref)}`
-    return [failingHop(direction, { what, ...findDenialCause(denial), steps })]
+    const hop = failingHop(direction, { what, ...findDenialCause(denial), steps })
+    const tunnel = context.ignoresBypasses ? undefined : findAmbientTunnel(context, flow, direction)
+    return [tunnel ? unknownHop(direction, { ...tunnel, what: `${what}, but ${tunnel.what}`, steps }) : hop]
   }
   if (isolatingPolicies.length === 0)
     return [passingHop(direction, `no NetworkPolicy restricts ${direction} of ${printPeer(selectedEnd)}`)]
@@ -65,6 +68,25 @@ function checkDirection(
     return [passingHop(direction, `${traffic} is allowed, since that is the Pod's own node`)]
   const ref = refOf(allowingRule.policy)
   return [passingHop(direction, `${printRef(ref)} ${allowingRule.rule.path} allows ${traffic}`, [ref], steps)]
+}
+
+/** Source: Istio's "Ambient and Kubernetes NetworkPolicy". The mesh carries the traffic for every port of a Pod to this one. */
+const hbonePort = 15008
+
+/** Doubts a denial if the destination is in Istio's ambient mode, and a policy opens its tunnel to the client. */
+function findAmbientTunnel(context: ExplainContext, flow: Flow, direction: Direction): Doubt | undefined {
+  if (flow.to.kind !== 'pod' || flow.protocol !== 'TCP' || isExternalClient(context, flow.from)) return undefined
+  const { labels, namespace } = flow.to.pod
+  const key = 'istio.io/dataplane-mode'
+  if ((labels[key] ?? context.snapshot.namespaces.get(namespace)?.metadata?.labels?.[key]) !== 'ambient')
+    return undefined
+  const decide = (one: Direction): PolicyDecision => context.policies.decide({ ...flow, port: hbonePort }, one)
+  if (decide('egress').verdict === false || decide('ingress').verdict === false) return undefined
+  const opening = decide(direction).ruleResults.filter(({ peersMatch, portsMatch }) => peersMatch && portsMatch)
+  const policies = opening.map(({ policy }) => refOf(policy))
+  const reason = unreviewed(policies.map(reviewedEntryOf), context.options.reviewed)
+  const what = `port ${hbonePort} is open, through which Istio's ambient mode tunnels every port`
+  return reason && { what, object: policies[0], reason, fix: 'limit the peers of that port' }
 }
 
 /** Finds a rule that decides by a placeholder, which matches no address. In `cidr` it may allow, and in `except` deny. */

@@ -3,7 +3,7 @@
 
 import { keyOf, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
-import { ArgumentError } from '../../errors.ts'
+import { UnknownNameError } from '../../errors.ts'
 import { listServiceEntryPoints } from '../../input/service-entry-points.ts'
 import type { FlowEnd } from '../../policy/network-policy.ts'
 import { isExternalClient, isNodePeer, isOutsidePodRanges } from '../clients/peers.ts'
@@ -52,7 +52,7 @@ export function runNamedServiceStep(
     return matchesPort && matchesProtocol
   })
   if (servicePort === undefined && !/^\d+$/.test(port))
-    throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
+    throw new UnknownNameError(`Service ${keyOf(service)} has no port ${port}`)
   const meetsSourceRanges = service.spec?.loadBalancerSourceRanges?.length && isOutsidePodRanges(context, client)
   const from: FlowEnd = meetsSourceRanges ? { kind: 'address', ip: client.ip } : client
   const unmappedPlan = planUnmappedPort(context, {

@@ -21,7 +21,9 @@ import {
   type StepPlan,
 } from '../plan.ts'
 import type { ConnectionTarget } from '../read-question.ts'
+import type { EntryPointOptions } from '../service/chosen-entry-point.ts'
 import { findPortByNumber } from '../service/service-addresses.ts'
+import { parseStreamEntry } from './config-map-streams.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './entry-points.ts'
 import { anyHostRank, unmatchedRank } from './host-rank.ts'
@@ -51,6 +53,8 @@ export function buildWebRequest(from: FlowEnd, target: ConnectionTarget): WebReq
 /** Returns the plan for a connection to a Service, and attaches the request in case the endpoints are a controller. */
 export function planServiceCall(context: ExplainContext, target: ConnectionTarget, call: ServiceCall): StepPlan {
   const { from, service, port, protocol, via } = call
+  const { endsAtPods }: EntryPointOptions = context.options
+  if (endsAtPods) return [nextStep('service', call)]
   // Through a cluster IP, the controller sees the Pod's own address. An address that was invented for a Pod whose
   // manifest has none is not used.
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
@@ -178,28 +182,22 @@ function throughStreamConfigMap(context: ExplainContext, pod: KnownPod, request:
     .replace('$(POD_NAMESPACE)', pod.namespace)
     .split('/')
   const entry = context.snapshot.configMaps.get(name, configMapNamespace)?.data?.[port]
-  const [, namespace, backend = '', backendPort = ''] = /^([^/]+)\/([^:]+):([^:]+)/.exec(entry ?? '') ?? []
+  const backend = parseStreamEntry(entry ?? '')
   // TCP ports 80 and 443 serve HTTP, whatever the ConfigMap says. `lacksUrl` makes `isHttp` look only at the protocol
   // and port.
-  if (namespace === undefined || isHttp({ ...request, lacksUrl: true })) return undefined
+  if (backend === undefined || isHttp({ ...request, lacksUrl: true })) return undefined
   const owner = { kind: 'ConfigMap', namespace: configMapNamespace, name }
   return [
-    passingHop('route', `${printRef(owner)} leads port ${port} to Service ${namespace}/${backend}`, [owner]),
+    passingHop('route', `${printRef(owner)} leads port ${port} to ${printRef(backend.service)}`, [owner]),
     nextStep('backend', {
       from: peerOf(pod),
-      reference: {
-        owner,
-        field: `data["${port}"]`,
-        service: { kind: 'Service', namespace, name: backend },
-        port: Number(backendPort) || backendPort,
-        protocol,
-      },
+      reference: { owner, field: `data["${port}"]`, ...backend, protocol },
     }),
   ]
 }
 
 /** Recognizes the Pod of an ingress controller or Gateway by its labels or arguments. */
-function isController(pod: KnownPod): boolean {
+export function isController(pod: KnownPod): boolean {
   const { labels } = pod
   return (
     /^(?:ingress-(?:nginx|ts)|traefik|haproxy-ingress|kong|apisix)$/.test(

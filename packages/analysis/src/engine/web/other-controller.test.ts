@@ -29,6 +29,7 @@ it.each([
   ['a wildcard of that class', [site('traefik', '*.test')], {}, 'reaches', /class traefik/],
   ['a Gateway of another class', routed('other'), {}, 'reaches', /^through Gateway default\/edge:/],
   ['a port that it lacks', routed('other'), { port: 81 }, 'fails', /HTTP listener on port 81/],
+  ['a Gateway that is not in the files', [route('x', [routeRuleTo('web')])], {}, 'unknown', /edge is not in the files/],
   ['a TLSRoute of ingress-ts', passthrough, { scheme: 'https' }, 'reaches', /Gateway default\/edge/],
 ])('follows a request to %s', (_, objects, request, verdict, summary) => {
   expect(ask(objects, request)).toMatchObject({ verdict, summary: expect.stringMatching(summary) })
@@ -39,7 +40,6 @@ it.each([
   ['another class takes any host', [site('traefik', '')], {}],
   ['an Ingress of the model has the host', [site('traefik'), site('nginx')], {}],
   ['a Gateway of the model has the host', [...routed('other', 'far'), ...routed('kubewire')], {}],
-  ['the Gateway is not in the input', [route('x', [routeRuleTo('web')])], {}],
   ['a class was asked for', [site('traefik')], { ingressClass: 'nginx' }],
 ])('leaves a request to the model if %s', (_, objects, options) => {
   expect(ask(objects, {}, options)).toBeUndefined()

@@ -1,11 +1,11 @@
 // Types and helpers with which `kubewire explain` simulates a request through an ingress controller or Gateway: the
 // request, the Service in front of the controller, and references to a backend or a ConfigMap setting.
 
-import { type Ip, keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
+import { type Ip, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { Installation } from '../../cluster/installations.ts'
-import { hasInternalLoadBalancer, replacesClientAddress } from '../../input/access.ts'
-import { type AwsForwarding, awsForwardingOf } from '../../input/aws-forwarding.ts'
+import { hasInternalLoadBalancer } from '../../input/access.ts'
+import { type AddressLoss, findAddressLoss } from '../../input/address-loss.ts'
 import type { KnownPod } from '../../input/known-pods.ts'
 import type { Credential } from '../clients/client.ts'
 import type { ExplainContext } from '../explain-context.ts'
@@ -31,7 +31,7 @@ export interface WebRequest extends SimulatedRequest {
   /** The client address that the controller sees, or undefined if it is not known. */
   readonly clientIp: Ip | undefined
   /** Set if a node or a load balancer may replace `clientIp` by its own address on the way to the controller. */
-  readonly snatCause?: (FixableSetting & { readonly balancer?: AwsForwarding }) | undefined
+  readonly snatCause?: (FixableSetting & AddressLoss) | undefined
   /** The unrendered release whose controller gets the request. */
   readonly release?: { readonly object: ObjectRef; readonly installation: Installation } | undefined
   /** The client's credentials. Absent if they are not known. */
@@ -47,12 +47,8 @@ export interface FixableSetting {
 
 /** Returns the request as it arrives through the load balancer, node port or external IP of a Service. */
 export function arrivingThrough(service: Service, request: WebRequest): WebRequest {
-  const balancer = awsForwardingOf(service, request.protocol)
-  if (balancer?.hidesClient && !balancer.sendsProxyProtocol)
-    return { ...request, snatCause: { object: refOf(service, 'Service'), ...balancer.hidesClient, balancer } }
-  if (!replacesClientAddress(service) || balancer?.hasIpTargets) return request
-  const fix = `set externalTrafficPolicy: Local on Service ${keyOf(service)}`
-  return { ...request, snatCause: { object: refOf(service, 'Service'), field: 'spec.externalTrafficPolicy', fix } }
+  const loss = findAddressLoss(service, request.protocol)
+  return loss ? { ...request, snatCause: { object: refOf(service, 'Service'), ...loss } } : request
 }
 
 /**

@@ -3,8 +3,8 @@
 // mergeAlternativeBackends).
 
 import { type ClusterSnapshot, type Ingress, printRef, sortedObjects } from '@kubewire/kube-model'
-import { defaultBackendName, type Model } from '@kubewire/nginx-gen'
-import { isCanary } from '@kubewire/nginx-gen/internal'
+import type { Model } from '@kubewire/nginx-gen'
+import { defaultBackendName, isCanary } from '@kubewire/nginx-gen/internal'
 import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { nginxModelOf, simulateRequestOutcome } from '../translation-of.ts'

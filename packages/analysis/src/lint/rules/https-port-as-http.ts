@@ -2,7 +2,8 @@
 // appears to expect HTTPS.
 
 import { asPortNumber, type ClusterSnapshot, type ServicePort } from '@kubewire/kube-model'
-import { type Backend, backendsByName, findServicePort } from '@kubewire/nginx-gen'
+import type { Backend } from '@kubewire/nginx-gen'
+import { backendsByName, findServicePort } from '@kubewire/nginx-gen/internal'
 import { annotationOf } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { nginxModelOf } from '../translation-of.ts'

@@ -8,7 +8,7 @@ import {
   isOneEditAway,
   sortedObjects,
 } from '@kubewire/kube-model'
-import { findServicePort } from '@kubewire/nginx-gen'
+import { findServicePort } from '@kubewire/nginx-gen/internal'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { otherControllerSnapshots } from '../translation-of.ts'
 

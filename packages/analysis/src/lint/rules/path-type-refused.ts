@@ -3,7 +3,7 @@
 // default since 1.12).
 
 import { type Ingress, quoteFound, sortedObjects } from '@kubewire/kube-model'
-import { catchAllHost } from '@kubewire/nginx-gen'
+import { catchAllHost } from '@kubewire/nginx-gen/internal'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { nginxModelOf } from '../translation-of.ts'
 

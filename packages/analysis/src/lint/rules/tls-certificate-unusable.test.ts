@@ -1,4 +1,4 @@
-import { readCertificate } from '@kubewire/nginx-gen'
+import { readCertificate } from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 import { pem } from '../../fixtures/pem.ts'
 import { lint } from '../lint.ts'

@@ -3,17 +3,15 @@
 // is sent.
 
 import {
-  blockName,
   createDnsServer,
   explainQuery,
-  foldName,
-  isUnder,
   type Listener,
   plainPorts,
   type Query,
   type QueryExplanation,
   type RunningBlock,
 } from '@kubewire/dns-core'
+import { blockName, foldName, isUnder } from '@kubewire/dns-core/internal'
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 
 /**

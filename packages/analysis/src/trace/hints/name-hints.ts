@@ -43,7 +43,9 @@ export async function unresolvedNameHints(
   if (context.snapshot.services.get(service, serviceNamespace) !== undefined)
     return whyNoAddress(context, normalizedName)
   const [label = '', namespace = ''] = normalizedName.split('.')
-  const names = similarServices(context.snapshot.services, label, namespace)
+  // `SERVICE.NAMESPACE` and `SERVICE.NAMESPACE.svc` resolve only through a Pod's search list.
+  const named = /^[^.]+\.[^.]+(?:\.svc)?$/.test(normalizedName) && context.snapshot.services.get(label, namespace)
+  const names = (named ? [named] : similarServices(context.snapshot.services, label, namespace))
     .slice(0, 3)
     .map(({ metadata }) => `${metadata?.name}.${metadata?.namespace}.svc.cluster.local`)
   if (names.length === 0) return []

@@ -2,8 +2,9 @@
 
 import { type Explanation, refOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot, StatusCondition } from '@kubewire/kube-model/gateway'
-import { isInspected, type Model, type Trace } from '@kubewire/nginx-gen'
+import type { Model, Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
+import { isInspected } from '@kubewire/nginx-gen/internal'
 
 /** A Gateway or ListenerSet, with the status that the cluster reports for its listeners. */
 interface ListenerOwner {

@@ -90,6 +90,8 @@ describe('an ID token that expires in a running program', () => {
 
 it.each([
   ['an expired ID token', oidc(jwt({ exp: 1000 })), /has expired; run kubectl once.*connect again/],
+  ['an expired ID token whose expiry is quoted', oidc(jwt({ exp: '1000' })), /has expired/],
+  ['an ID token whose expiry is no number', oidc(jwt({ exp: 'soon' })), /not a valid JWT/],
   ['no ID token', oidc(undefined), /is missing; run kubectl once/],
   ['an ID token that is no JWT', oidc('secret'), /not a valid JWT/],
   ['an ID token whose claims are no JSON', oidc(`e30.${btoa('secret')}.a`), /not a valid JWT/],
@@ -101,6 +103,7 @@ it.each([
 
 it.each([
   ['an ID token in its last second', oidc(first), first],
+  ['an ID token whose expiry is quoted', oidc(jwt({ exp: '1001' })), jwt({ exp: '1001' })],
   ['an ID token without an expiry', oidc(jwt({})), jwt({})],
   ['the static token beside an expired ID token', { ...oidc(jwt({ exp: 1 })), token: 'static' }, 'static'],
 ])('sends %s', async (_name, user, expected) => {

@@ -7,7 +7,9 @@ import { type KubeconfigContext, kubeconfigError, userRereaderOf } from './kubec
 import { decodeAuthProvider, type ProviderConfig, type UserEntry } from './kubeconfig-schema.ts'
 import { type CachedFileReader, createCachedFileReader } from './read-file.ts'
 
-const claimsSchema = v.pipe(v.string(), v.parseJson(), v.object({ exp: v.optional(v.number()) }))
+// COMPAT: client-go reads `exp` as a `json.Number`, which may be quoted.
+const expirySchema = v.union([v.number(), v.pipe(v.string(), v.decimal(), v.transform(Number))])
+const claimsSchema = v.pipe(v.string(), v.parseJson(), v.object({ exp: v.optional(expirySchema) }))
 
 /**
  * Returns a reader of the provider's bearer token, or `undefined` if the user has no provider. Throws `INF_CONNECT` for

@@ -21,7 +21,7 @@ const requestTimeoutMs = 70_000
  * Creates a rate-limited `Cluster` for the server and credentials of `auth`. Its `request` retries transient failures.
  * Lists and watches are retried only if `scope.retries` is set, because an informer has its own backoff.
  */
-export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOptions = {}): Cluster {
+export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOptions = {}): Cluster & AsyncDisposable {
   const { clock = systemClock } = options
   const unlimitedClient = createHttpClient(auth, options)
   const client = withRateLimit(unlimitedClient, options, clock)
@@ -32,6 +32,11 @@ export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOption
     closeHandlers.add(stop)
     return () => void closeHandlers.delete(stop)
   }
+  const close = async (): Promise<void> => {
+    const stopped = [...closeHandlers].map((stop) => stop())
+    closeHandlers.clear()
+    await Promise.all([...stopped, client.close()])
+  }
   return {
     source: <T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T> => ({
       ...createHttpSource(scope?.retries ? retryingClient : client, resource, scope),
@@ -39,11 +44,8 @@ export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOption
     }),
     request: (request) => sendRequest(isUnthrottled(request) ? withRetries(unlimitedClient) : retryingClient, request),
     onClose,
-    async close() {
-      const stopped = [...closeHandlers].map((stop) => stop())
-      closeHandlers.clear()
-      await Promise.all([...stopped, client.close()])
-    },
+    close,
+    [Symbol.asyncDispose]: close,
   }
 }
 

@@ -2,9 +2,10 @@
 // parsed one at a time as the response arrives, so a whole list is never held in memory as text.
 
 import type { KubeObject } from '@kubewire/kube-model'
+import { dnsLabelProblem } from '@kubewire/kube-model/internal'
 import { type Resource, resourcePath } from '../../api/resource.ts'
 import type { ListOptions, ResourceSource, Scope, WatchOptions } from '../../api/source.ts'
-import { WatchError } from '../../api/watch-error.ts'
+import { permanentError, WatchError } from '../../api/watch-error.ts'
 import type { HttpClient } from './http-client.ts'
 import { printQuery } from './print-query.ts'
 import { readWatchFrames } from './read-frames.ts'
@@ -22,6 +23,11 @@ export function createHttpSource<T extends KubeObject>(
   resource: Resource<T>,
   scope: Scope = {},
 ): ResourceSource<T> {
+  // The API server lists no objects for such a name, and reports no error.
+  if (resource.isNamespaced && scope.namespace && dnsLabelProblem(scope.namespace) !== undefined) {
+    const message = `expected the name of one namespace, got ${JSON.stringify(scope.namespace)}`
+    throw permanentError({ code: 'INF_REQUEST', step: 'list', message })
+  }
   const path = resourcePath(resource as Resource<never>, scope.namespace ? { namespace: scope.namespace } : {})
   return {
     list: async (options, signal) => {

@@ -10,9 +10,9 @@ import {
 } from '../../fixtures/sync-objects.ts'
 import { SyncSimulation } from '../../fixtures/sync-simulation.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
-import { directive } from '../../language/syntax/node.ts'
+import { block, directive } from '../../language/syntax/node.ts'
 import { oneOf } from '../../language/values/values.ts'
-import { at, inServer } from '../../read/model/placed-output.ts'
+import { at, inHttp, inServer } from '../../read/model/placed-output.ts'
 
 /** `staff-only` protects a host. The function `step` throws for `vpn`, and for any value with `keep-alive: 66`. */
 function staffExtension(step, scope) {
@@ -135,5 +135,20 @@ describe('an Ingress whose paths answer 503', () => {
     const world = await start('', [admin('office', { 'allowlist-source-range': 'nonsense' }), shop()])
     expect([closedHosts(world), world.nginx.text.includes('deny 192.0.2.99;')]).toEqual([[], true])
     expect(world.nginx.text).toContain('set $staff yes;')
+  })
+
+  const variableMap = inHttp(block('map', ['$staff', '$guest'], [directive('default', 0)]))
+  it.each([
+    ['omits the map of a family that protects only paths', at('access', directive('set', '$staff', 'yes')), false],
+    ['keeps the map of a family that protects the host', inServer(directive('set', '$staff', 'yes')), true],
+    ['keeps the map of a family that has only inHttp', inHttp(directive('deny', '192.0.2.99')), true],
+    ['keeps the map of a family that only sets variables', at('variables', directive('set', '$staff', 'yes')), true],
+  ])('%s', async (_, output, hasMap) => {
+    const world = await start('', [shop()])
+    const { file, families } = staffExtension('', 'ingress')
+    const family = { ...families[0], render: (name) => name && [output, variableMap] }
+    world.pipeline.configure({}, { extension: { file, families: [family] } })
+    await world.put(admin('office', { 'allowlist-source-range': 'nonsense' })).runUntilIdle()
+    expect([closedHosts(world), world.nginx.text.includes('map $staff $guest')]).toEqual([[], hasMap])
   })
 })

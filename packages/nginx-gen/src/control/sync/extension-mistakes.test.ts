@@ -78,6 +78,7 @@ describe('for one Ingress', () => {
 
   it.each([
     ['one output without a list', { render: () => at('access', deny) }],
+    ['an empty list among the outputs', { render: () => [at('access', deny), []] }],
     ['a value with the key then', { resolve: () => JSON.parse('{ "then": "deny" }') }],
     ['a value with a Set and a URL', { resolve: () => [new Set(['a']), new URL('https://example.org')] }],
     ['a plain header', { render: () => [at('access', deny), requestHeader('X-User', ''), inHttp()] }],

@@ -15,7 +15,9 @@ export function renderExtension(context: RenderContext, options: ExtendedOptions
   const { features, route } = context.location
   return options.extraFamilies.flatMap((family) => {
     try {
-      const outputs = [family.render?.(featureOf(features, family), context) ?? []].flat()
+      const result = [family.render?.(featureOf(features, family), context) ?? []].flat()
+      // An empty list, as in `[isOn ? at(...) : []]`, hides no directive.
+      const outputs = result.filter((output) => !Array.isArray(output) || output.length > 0)
       checkOutputs(outputs, `render of the family ${family.name}`)
       // An argument that cannot be printed, such as `literal(1)`, would throw only when all of nginx.conf is printed.
       for (const output of outputs) {
@@ -31,12 +33,22 @@ export function renderExtension(context: RenderContext, options: ExtendedOptions
   })
 }
 
-/** Runs only the families with which the location's Ingress protects whole hosts. */
+/**
+ * Runs only the families with which the location's Ingress protects whole hosts. The outputs of a family that
+ * protects only paths are dropped: its `inHttp` may read a variable that only the location's omitted sections define.
+ */
 export function renderHostProtections(context: RenderContext, options: ExtendedOptions): readonly PlacedOutput[] {
   const protecting = protectingFamiliesOf(context.location.features)
   if (protecting.length === 0) return []
-  const extraFamilies = options.extraFamilies.filter(
-    ({ name, annotations }) => protecting.includes(name) && annotations.some(protectsHosts),
-  )
-  return renderExtension(context, { ...options, extraFamilies })
+  return options.extraFamilies
+    .filter(({ name, annotations }) => protecting.includes(name) && annotations.some(protectsHosts))
+    .map((family) => renderExtension(context, { ...options, extraFamilies: [family] }))
+    .filter((outputs) => !protectsOnlyPaths(outputs))
+    .flat()
+}
+
+/** A family with only `inHttp` and variables may protect the host itself, or define what another's `inServer` reads. */
+function protectsOnlyPaths(outputs: readonly PlacedOutput[]): boolean {
+  const hasOmittedSection = outputs.some((output) => output.kind === 'location' && output.slot !== 'variables')
+  return hasOmittedSection && !outputs.some(({ kind }) => kind === 'server')
 }

@@ -8,9 +8,13 @@
 export interface ConfigPaths {
   /** The directory for the files that are generated along with nginx.conf, such as htpasswd files. */
   readonly filesDir: string
+  /** The directory of the controller's Lua code. */
   readonly luaDir: string
+  /** The directory of nginx's dynamic modules. */
   readonly modulesDir: string
+  /** The file that maps file name extensions to MIME types. */
   readonly mimeTypes: string
+  /** The file for the ID of the master process. */
   readonly pidFile: string
   /**
    * The Unix socket through which the controller sends data to nginx. Its directory must not be accessible to other
@@ -28,8 +32,9 @@ export interface ConfigPaths {
    * endpoints. Set only while SSL passthrough needs the script: for a headless Service, or to record open connections.
    */
   readonly streamScript?: { readonly file: string; readonly tables: string }
-  /** `accessLog` and `errorLog` replace the default log files. They are not used if the ConfigMap names other files. */
+  /** Replaces the default access log. It is not used if the ConfigMap names another file. */
   readonly accessLog: string | undefined
+  /** Replaces the default error log. It is not used if the ConfigMap names another file. */
   readonly errorLog: string | undefined
   /** A writable path that leads to standard output. It replaces `/dev/stdout` in log settings. */
   readonly stdout?: string

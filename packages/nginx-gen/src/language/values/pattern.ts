@@ -46,8 +46,17 @@ export function createMatchLimitTest(pattern: string): (subject: string) => bool
  */
 export function compilePattern(pattern: string, ignoresCase: boolean): Pattern | undefined {
   const native = compileNativePattern(pattern, ignoresCase)
-  const exec = (subject: string): PatternMatch | null => chooseEngine(native, subject)?.exec(subject) ?? null
-  return native.regex && { exec, test: (subject) => exec(subject) !== null }
+  const { regex } = native
+  if (regex === undefined) return undefined
+  // The bound grows with the length, so a subject that is no longer than an earlier safe one needs no check.
+  let safeLength = -1
+  const exec = (subject: string): PatternMatch | null => {
+    if (subject.length <= safeLength) return regex.exec(subject)
+    const engine = chooseEngine(native, subject)
+    if (engine === regex) safeLength = subject.length
+    return engine?.exec(subject) ?? null
+  }
+  return { exec, test: (subject) => exec(subject) !== null }
 }
 
 /**

@@ -11,7 +11,7 @@ import { defineAnnotation, parseObjectReference, type ResolveContext } from '../
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { at, markPerRoute } from '../model/placed-output.ts'
 import { isHashTooCostly } from './password-cost.ts'
-import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
+import { crossNamespaceError, missingObjectError, unresolvedVariableError } from './reference-errors.ts'
 
 /** The basic authentication of a location. */
 export interface BasicAuth {
@@ -182,6 +182,12 @@ function readPasswordFile(name: string, layout: 'auth-file' | 'auth-map', contex
   const secret = context.snapshot.secrets.get(reference.name, reference.namespace)
   if (secret === undefined) {
     context.deny(authSecret, missingObjectError('Secret', name, reference))
+    return undefined
+  }
+  const keys = layout === 'auth-file' ? ['auth'] : Object.keys(secret.data ?? {})
+  const unresolved = unresolvedVariableError(name, secret.data, keys)
+  if (unresolved !== undefined) {
+    context.deny(authSecret, unresolved)
     return undefined
   }
   if (layout === 'auth-file') {

@@ -25,7 +25,7 @@ import {
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { requestHeader } from '../model/placed-output.ts'
 import type { ClientAuth } from '../model/server.ts'
-import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
+import { crossNamespaceError, missingObjectError, unresolvedVariableError } from './reference-errors.ts'
 import { requireKnownVariables } from './variables.ts'
 
 // The fields of an annotation's definition (read/model/annotation.ts has all of them):
@@ -197,6 +197,8 @@ function readCaSecret(
   }
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
   if (data === undefined) return missingObjectError('Secret', name, reference)
+  const unresolved = unresolvedVariableError(name, data, ['ca.crt'])
+  if (unresolved !== undefined) return unresolved
   const ca = decodeBase64(data['ca.crt'])
   if (ca === undefined || !ca.includes('CERTIFICATE-----')) return { message: `Secret ${name} has no ca.crt` }
   const caError = whyBundleUnloadable(ca, certificateLabel)

@@ -25,7 +25,7 @@ import {
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { at } from '../model/placed-output.ts'
 import type { ProxyTls } from '../model/server.ts'
-import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
+import { crossNamespaceError, missingObjectError, unresolvedVariableError } from './reference-errors.ts'
 import { requireKnownVariables } from './variables.ts'
 
 // The fields of an annotation's definition (read/model/annotation.ts has all of them):
@@ -231,7 +231,9 @@ function readProxySslSecret(
   const ca = roots && withIntermediates(roots, certificate, context.options.keyMatches)
   if (certificate === undefined || key === undefined) {
     return ca === undefined
-      ? { message: `Secret ${name} has neither ca.crt nor tls.crt and tls.key` }
+      ? (unresolvedVariableError(name, data, ['ca.crt', 'tls.crt', 'tls.key']) ?? {
+          message: `Secret ${name} has neither ca.crt nor tls.crt and tls.key`,
+        })
       : { ca, pair: undefined }
   }
   const checked = checkKeyPair(certificate, key, context.options.keyMatches ?? keyMatches)

@@ -24,3 +24,20 @@ export function crossNamespaceError(kind: string, nameAsWritten: string): Annota
     needsSetting,
   }
 }
+
+/**
+ * Returns the error for a Secret with a variable such as `${USERS}` under one of `keys`. Only a manifest can have one,
+ * since the API server accepts only base64. The message quotes no other part of the value.
+ */
+export function unresolvedVariableError(
+  nameAsWritten: string,
+  data: { readonly [key: string]: string } | undefined,
+  keys: readonly string[],
+): AnnotationFault | undefined {
+  for (const key of keys) {
+    const [, variable] = /\$\{(\w+)/.exec(data?.[key] ?? '') ?? []
+    if (variable !== undefined)
+      return { message: `Secret ${nameAsWritten} has the unresolved variable \${${variable}} in its key "${key}"` }
+  }
+  return undefined
+}

@@ -20,12 +20,15 @@ export interface ControllerOptions {
   readonly classByName: boolean
   /** Whether IngressClass objects could be read. If not, `spec.ingressClassName` is ignored. */
   readonly hasIngressClasses: boolean
+  /** The only namespace to serve. Default: all. */
   readonly watchNamespace: string | undefined
+  /** A label selector for the namespaces to serve. Default: all. */
   readonly watchNamespaceSelector: string | undefined
   /** The main ConfigMap. Without one, the default settings apply. */
   readonly configMap: string | undefined
-  /** The ConfigMaps that list the TCP and UDP ports to expose. */
+  /** The ConfigMap that lists the TCP ports to expose. */
   readonly tcpServices: string | undefined
+  /** The ConfigMap that lists the UDP ports to expose. */
   readonly udpServices: string | undefined
   /** The Service for requests that match no rule. Default: a built-in server that returns 404. */
   readonly defaultBackendService: string | undefined
@@ -44,7 +47,9 @@ export interface ControllerOptions {
    * true.
    */
   readonly deepInspect: boolean
+  /** Whether the annotation `ssl-passthrough` takes effect. Default: false. */
   readonly sslPassthrough: boolean
+  /** Whether the zone hints of endpoints are followed. Default: false. */
   readonly topologyAwareRouting: boolean
   /** The zone of the controller's node, for topology hints. */
   readonly zone: string | undefined
@@ -63,12 +68,15 @@ export interface ControllerOptions {
   readonly statusPort: number
   /** The loopback UDP port for internal DNS in the second nginx process, which proxies TCP and UDP. Default: 10247. */
   readonly streamPort: number
-  /** The controller's own ports for health checks and profiling. The TCP and UDP ConfigMaps may not use them. */
+  /** The controller's own port for health checks. The TCP and UDP ConfigMaps may not use it. Default: 10254. */
   readonly healthzPort: number
+  /** The controller's own port for profiling. The TCP and UDP ConfigMaps may not use it. Default: 10245. */
   readonly profilerPort: number
+  /** The path of the health check. Default: `/healthz`. */
   readonly healthCheckPath: string
   /** Whether nginx writes its debug log, regardless of `error-log-level` (`-v 5`). */
   readonly debugLog: boolean
+  /** Whether nginx reports requests to the controller, for its metrics. */
   readonly metrics: boolean
   /**
    * The number of CPUs that the cgroup allows, for `worker-processes: auto`. If `undefined`, nginx counts them itself.
