@@ -10,4 +10,4 @@ resources:
 images:
   - name: coredns-ts
     newName: registry.example.org/kubewire/coredns-ts
-    newTag: "0.10.0"
+    newTag: "0.11.0"

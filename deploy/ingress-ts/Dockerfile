@@ -50,6 +50,6 @@ COPY --from=build /out/ /opt/ingress-ts/
 ENV NODE_OPTIONS=--max-semi-space-size=2
 USER www-data
 EXPOSE 80 443
-LABEL kubewire.version=0.10.0
+LABEL kubewire.version=0.11.0
 ENTRYPOINT ["/usr/bin/dumb-init", "--"]
 CMD ["/nginx-ingress-controller"]

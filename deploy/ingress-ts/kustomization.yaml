@@ -11,4 +11,4 @@ resources:
 images:
   - name: ingress-ts
     newName: registry.example.org/kubewire/ingress-ts
-    newTag: "0.10.0"
+    newTag: "0.11.0"

@@ -34,5 +34,5 @@ RUN ln -s /opt/kube-proxy-ts/main.js /usr/local/bin/kube-proxy && ln -s /opt/kub
 COPY --from=build /out/ /opt/kube-proxy-ts/
 # A small young generation keeps the process small; source maps would take 45 MiB.
 ENV NODE_OPTIONS=--max-semi-space-size=4
-LABEL kubewire.version=0.10.0
+LABEL kubewire.version=0.11.0
 ENTRYPOINT ["/usr/local/bin/kube-proxy"]

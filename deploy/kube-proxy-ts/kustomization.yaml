@@ -11,4 +11,4 @@ configMapGenerator:
 images:
   - name: kube-proxy-ts
     newName: registry.example.org/kubewire/kube-proxy-ts
-    newTag: "0.10.0"
+    newTag: "0.11.0"

@@ -1,7 +1,7 @@
 // The version that `-version` and the startup lines print.
 
 /** The version of coredns-ts. */
-export const version = '0.10.0'
+export const version = '0.11.0'
 
 /**
  * The output of `-version`: the CoreDNS version that coredns-ts is compatible with, then the platform and the actual
