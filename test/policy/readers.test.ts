@@ -474,9 +474,15 @@ describe('beside an object that is skipped for an unresolved variable', () => {
   const variable = '${PORT}'
   const withVariable = (one) => JSON.parse(JSON.stringify(one).replace(/("(?:number|port)":)\d+/, `$1"${variable}"`))
   const admin = (host) => withVariable(ingress('shop/admin', host, {}, { path: '/admin', to: 'api' }))
-  const answersBeside = (skipped, assertions) => {
+  const adminRoute = (hostnames) => ({
+    apiVersion: 'gateway.networking.k8s.io/v1',
+    kind: 'HTTPRoute',
+    metadata: { namespace: 'shop', name: 'admin' },
+    spec: { parentRefs: [{ name: 'edge' }], hostnames, rules: [{ backendRefs: [{ name: 'api', port: variable }] }] },
+  })
+  const answersBeside = (skipped, assertions, denying = closed) => {
     const root = writeFiles({
-      'k8s/all.yaml': yamlOf([api, closed, skipped]),
+      'k8s/all.yaml': yamlOf([api, denying, skipped]),
       'kubewire.yaml': JSON.stringify({ environments: { only: { sources: [{ directory: 'k8s' }] } } }),
     })
     return scenarioAnswers(root, { environment: 'only', ...assertions })
@@ -485,6 +491,17 @@ describe('beside an object that is skipped for an unresolved variable', () => {
   it.each([
     ['an Ingress for the host', admin('shop.test'), undefined],
     ['an Ingress for another host', admin('other.test'), true],
+    ['an Ingress whose host is a variable', admin('${HOST}'), undefined],
+    ['an Ingress whose domain is a variable', admin('shop.${DOMAIN}'), undefined],
+    ['an Ingress whose first label is a variable', admin('${APP}.test'), undefined],
+    ['an Ingress with another first label', admin('other.${DOMAIN}'), true],
+    ['an Ingress in another domain', admin('${APP}.example'), true],
+    ['a wildcard Ingress, which the exact host beats', admin('*.${DOMAIN}'), true],
+    ['an Ingress without a host, which the exact host beats', admin(undefined), true],
+    ['a route whose domain is a variable', adminRoute(['shop.${DOMAIN}']), undefined],
+    ['a wildcard route', adminRoute(['*.${DOMAIN}']), undefined],
+    ['a route without host names', adminRoute(undefined), undefined],
+    ['a route with another first label', adminRoute(['other.${DOMAIN}']), true],
     [
       'a workload that names the host',
       workload('shop/job', { replicas: variable, container: { args: ['shop.test'] } }),
@@ -498,6 +515,49 @@ describe('beside an object that is skipped for an unresolved variable', () => {
       ...(await answersBeside(skipped, { requests })),
     ]
     expect(answers).toEqual([answer, answer])
+  })
+
+  it.each([
+    ['*.test', '*.${DOMAIN}', undefined],
+    ['*.test', '*.example', true],
+    [undefined, undefined, undefined],
+  ])('a denial by the host %s beside an Ingress for %s', async (host, skippedHost, answer) => {
+    const denying = { ...closed, spec: { ...closed.spec, rules: [{ ...closed.spec.rules[0], host }] } }
+    const requests = [{ host: 'shop.test', path: '/admin', expect: { status: 403 } }]
+    expect(await answersBeside(admin(skippedHost), { requests }, denying)).toEqual([answer])
+  })
+
+  it.each([
+    ['shop.${DOMAIN}', undefined],
+    ['other.${DOMAIN}', true],
+  ])('a denial beside an Ingress for %s in a named file, which is not skipped', async (host, answer) => {
+    const root = writeFiles({
+      'all.yaml': yamlOf([api, closed, ingress('shop/admin', host, {}, { path: '/admin', to: 'api' })]),
+    })
+    const connections = [{ ...question, to: 'http://shop.test/admin', expect: { verdict: 'fails' } }]
+    expect(await scenarioAnswers(root, { manifests: ['all.yaml'], connections })).toEqual([answer])
+  })
+
+  it.each([
+    ['shop.${DOMAIN}', undefined],
+    ['*.${DOMAIN}', undefined],
+    ['other.${DOMAIN}', true],
+  ])("Traefik's login beside an Ingress for %s", async (host, answer) => {
+    const login = [
+      object('traefik.io/v1alpha1', 'Middleware', 'shop/auth', {
+        spec: { forwardAuth: { address: 'https://login.test/' } },
+      }),
+      {
+        ...open,
+        metadata: {
+          ...open.metadata,
+          annotations: { 'traefik.ingress.kubernetes.io/router.middlewares': 'shop-auth@kubernetescrd' },
+        },
+        spec: { ...open.spec, ingressClassName: 'traefik' },
+      },
+    ]
+    const requireLogin = [{ to: 'http://shop.test/admin' }]
+    expect(await answersBeside(admin(host), { requireLogin }, login)).toEqual([answer])
   })
 
   it('NXDOMAIN is undecided only for the skipped Service', async () => {
