@@ -495,6 +495,9 @@ describe('beside an object that is skipped for an unresolved variable', () => {
     ['an Ingress whose domain is a variable', admin('shop.${DOMAIN}'), undefined],
     ['an Ingress whose first label is a variable', admin('${APP}.test'), undefined],
     ['an Ingress with another first label', admin('other.${DOMAIN}'), true],
+    ['an Ingress with two variables', admin('${APP}p.${DOMAIN}'), undefined],
+    ['an Ingress with another text between two variables', admin('${APP}.staging.${DOMAIN}'), true],
+    ['an Ingress whose rules are a variable', { ...admin(), spec: { rules: '${RULES}' } }, undefined],
     ['an Ingress in another domain', admin('${APP}.example'), true],
     ['a wildcard Ingress, which the exact host beats', admin('*.${DOMAIN}'), true],
     ['an Ingress without a host, which the exact host beats', admin(undefined), true],
@@ -558,6 +561,37 @@ describe('beside an object that is skipped for an unresolved variable', () => {
     ]
     const requireLogin = [{ to: 'http://shop.test/admin' }]
     expect(await answersBeside(admin(host), { requireLogin }, login)).toEqual([answer])
+  })
+
+  const denial = { connections: [{ ...question, expect: { verdict: 'fails' } }] }
+  const onAlb = (name, host, scheme) => ({
+    ...open,
+    metadata: { namespace: 'shop', name, annotations: { 'alb.ingress.kubernetes.io/scheme': scheme } },
+    spec: { ingressClassName: 'alb', rules: [{ ...open.spec.rules[0], host }] },
+  })
+
+  it.each([
+    ['shop.${DOMAIN}', undefined],
+    ['other.${DOMAIN}', true],
+  ])('a private load balancer beside a public one for %s', async (host, answer) => {
+    const [internal, external] = [onAlb('a', 'shop.test', 'internal'), onAlb('b', host, 'internet-facing')]
+    expect(await answersBeside(external, denial, internal)).toEqual([answer])
+  })
+
+  it.each([
+    ['shop.${DOMAIN}', undefined],
+    ['other.${DOMAIN}', true],
+  ])('a host without a rule beside %s in a complete, named file', async (host, answer) => {
+    const root = writeFiles({ 'all.yaml': yamlOf([api, ingress('shop/api', host), ingress('shop/b', 'blog.test')]) })
+    expect(await scenarioAnswers(root, { manifests: ['all.yaml'], complete: true, ...denial })).toEqual([answer])
+  })
+
+  it.each([
+    ['shop/admin', true],
+    ['shop/other', undefined],
+  ])('a denial after the scenario applies the Ingress %s', async (name, answer) => {
+    const cluster = [ingress(name, 'other.test')]
+    expect(await answersBeside(admin('${HOST}'), { cluster, ...denial })).toEqual([answer])
   })
 
   it('NXDOMAIN is undecided only for the skipped Service', async () => {
