@@ -1,0 +1,133 @@
+// Doubts a denial if a routing object may serve the request once its placeholders have values.
+
+import { printRef } from '@kubewire/kube-model'
+import { memoizeByIdentity, once } from '@kubewire/kube-model/internal'
+import type { Decision } from '@kubewire/nginx-gen/internal'
+import { printObjectRef } from '../input/environments.ts'
+import type { Input, InternalInput } from '../input/input.ts'
+import { variablesIn } from '../input/repository-files.ts'
+import { listRulePatterns, listVendorHosts, type RulePattern } from '../input/rule-patterns.ts'
+import { vendorRoutesIn } from '../input/vendor-objects.ts'
+import { type Doubt, type KnownObjects, variableDoubt } from './doubt.ts'
+import { invalidField, missingObject } from './doubt-reason.ts'
+
+/**
+ * Matches the whole of a placeholder that `placeholderPattern` detects, but not a regex's named group. A match includes
+ * the text between two `{{ }}`, which may be conditional.
+ */
+const placeholder = /\{[{%].{0,253}[%}]\}|\$\{[^}]{0,253}\}+|\$\([A-Z]\w+\)|\$[A-Z]\w+|(?<!\?P?)<[A-Z][\w-]+>/
+
+interface UnresolvedRule extends Omit<RulePattern, 'paths'> {
+  readonly name: string
+  readonly doubt: Doubt
+  /** Set if the host is known, and only this path has a placeholder. */
+  readonly path?: string
+  /** Whether its object is skipped as a template, which need not be deployed. */
+  readonly isTemplate?: boolean
+}
+
+function doubtAbout(name: string, text: string): Doubt {
+  if (variablesIn(text).length > 0) return variableDoubt({ name })
+  const what = `${name} has a placeholder in ${text}, and may change the answer`
+  return { what, reason: invalidField('variable'), fix: 'replace it with its value' }
+}
+
+const templateDoubt = (name: string): Doubt => ({
+  what: `${name} is a template that is not rendered, and may change the answer`,
+  reason: missingObject({ kind: 'directory', name }, { name: 'complete' }),
+  fix: 'render it, or leave it out',
+})
+
+/** The rules of skipped objects, and those that are read with a placeholder, as in a named file. */
+const unresolvedRulesOf = memoizeByIdentity(({ skipped = [], objects }: InternalInput): readonly UnresolvedRule[] => [
+  ...skipped.flatMap(({ name, hasVariables, rulePatterns = [] }) =>
+    rulePatterns.map((rule) => ({
+      ...rule,
+      name,
+      doubt: hasVariables ? variableDoubt({ name }) : templateDoubt(name),
+      isTemplate: !hasVariables,
+    })),
+  ),
+  ...objects.flatMap((object) =>
+    listRulePatterns(object).flatMap(({ paths, ...rule }) => {
+      const hasHost = !placeholder.test(rule.host)
+      return (hasHost ? paths.filter((one) => placeholder.test(one)) : [rule.host]).map((text) => {
+        const name = printObjectRef(object)
+        return { ...rule, name, doubt: doubtAbout(name, text), ...(hasHost && { path: text }) }
+      })
+    }),
+  ),
+])
+
+export interface DeniedRequest {
+  readonly host: string
+  /** Absent if the denial does not depend on the path. */
+  readonly path?: string | undefined
+  readonly decision?: Decision | undefined
+}
+
+/**
+ * Returns a doubt for each Ingress or Gateway API route that may serve the request.
+ *
+ * @param prefersExactHost - whether an Ingress for the exact host takes all paths from one with a wildcard, as in nginx
+ */
+export function unresolvedRouteDoubts(
+  { input, isComplete }: KnownObjects,
+  { host, path, decision }: DeniedRequest,
+  prefersExactHost = true,
+): readonly Doubt[] {
+  const hasExactHost = once(() =>
+    [...input.snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)),
+  )
+  // An alias has the paths of its server.
+  const server = decision?.server?.host
+  const isProtected =
+    decision?.kind === 'needs-credentials' || (decision?.kind === 'denied' && decision.by === 'address')
+  const protecting = isProtected ? decision.location?.route.ingress : undefined
+  // The other paths of the protecting Ingress have the same protection.
+  const mayTakePath = ({ name, path: pattern }: UnresolvedRule): boolean =>
+    pattern === undefined ||
+    (path !== undefined && mayMatchPath(pattern, path) && !(protecting && name === printRef(protecting)))
+  const mayTakeHost = (rule: UnresolvedRule): boolean =>
+    (mayStandFor(rule.host, host) && !(prefersExactHost && rule.isFallback && hasExactHost())) ||
+    (server !== undefined && !rule.isFallback && /^[a-z\d]/.test(server) && mayStandFor(rule.host, server))
+  const rules = unresolvedRulesOf(input).filter(
+    (rule) => !(isComplete && rule.isTemplate) && mayTakeHost(rule) && mayTakePath(rule),
+  )
+  return [...new Map(rules.map(({ name, doubt }) => [name, doubt])).values()]
+}
+
+const unresolvedVendorHostsOf = memoizeByIdentity((objects: Input['objects']) =>
+  vendorRoutesIn(objects).flatMap((object) =>
+    listVendorHosts(object).flatMap((pattern) => (placeholder.test(pattern) ? { object, pattern } : [])),
+  ),
+)
+
+/** Looks for a route of another product, to which public DNS may point the host. */
+export function findUnresolvedVendorRoute({ objects }: Input, host: string): Doubt | undefined {
+  const found = unresolvedVendorHostsOf(objects).find(({ pattern }) => mayStandFor(pattern, host))
+  return found && doubtAbout(printObjectRef(found.object), found.pattern)
+}
+
+const anyText = new RegExp(String.raw`\*|${placeholder.source}`)
+
+/** A wildcard or placeholder stands for any text, and an alias that is a regex for any host. */
+function mayStandFor(pattern: string, host: string): boolean {
+  if (pattern.startsWith('~')) return true
+  const [start = '', ...rest] = pattern.split(anyText).map((part) => part.toLowerCase())
+  if (rest.length === 0) return host === start
+  let position = start.length
+  for (const part of rest.slice(0, -1)) {
+    position = host.indexOf(part, position)
+    if (position === -1) return false
+    position += part.length
+  }
+  return host.startsWith(start) && host.slice(position).endsWith(rest.at(-1) ?? '')
+}
+
+/** Compares the text before the first placeholder, unless that may be a regex or the path is not normalized. */
+function mayMatchPath(pattern: string, path: string): boolean {
+  const [start = ''] = pattern.split(placeholder)
+  if (!/^[\w/-]*$/.test(start) || pattern.includes('|') || /%|\/[/.]/.test(path)) return true
+  return path.toLowerCase().startsWith(start.toLowerCase().replace(/\/$/, ''))
+}
