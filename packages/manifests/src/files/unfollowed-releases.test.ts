@@ -126,3 +126,14 @@ it.each([
   const input = withTempRepository(files, (root) => loadFiles({ filename: [root] }))
   expect((await explain(input, { from: '203.0.113.9', to: 'https://web.example.org/' })).verdict).toBe(wanted)
 })
+
+it.each([
+  ['controller: {}', JSON.stringify(local), 'unknown'],
+  [JSON.stringify(local), 'controller: {}', 'fails'],
+])('reads the values file %s, and not its namesake in a subdirectory', async (own, other, wanted) => {
+  const files = { 'a.yaml': withValuesFile, 'old/values.yaml': other, 'values.yaml': own, 'site.yaml': site }
+  const input = withTempRepository(files, (root) =>
+    loadFiles({ filename: Object.keys(files).map((name) => `${root}/${name}`), recursive: false }),
+  )
+  expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe(wanted)
+})

@@ -66,7 +66,11 @@ function releasesIn(files: readonly ManifestFile[], namespace: string | undefine
 /** Values files are relative to a repository, which is not read. So they are known only if they are among `files`. */
 function valuesOf({ helm }: Release, files: readonly ManifestFile[]): readonly string[] | undefined {
   const texts = helm?.valuesFiles.flatMap(
-    (path) => files.find(({ name }) => resolve(name).endsWith(join('/', path)))?.text ?? [],
+    (path) =>
+      files
+        .filter(({ name }) => resolve(name).endsWith(join('/', path)))
+        // Any other file of the repository whose path ends like this is in a deeper directory.
+        .toSorted((a, b) => resolve(a.name).length - resolve(b.name).length)[0]?.text ?? [],
   )
   return helm && texts?.length === helm.valuesFiles.length ? [...texts, ...helm.values] : undefined
 }
