@@ -3,6 +3,7 @@
 
 import { type ConfigMap, type KubeObject, type Pod, printRef, type Secret } from '@kubewire/kube-model'
 import { podTemplateOf, withApiDefaults } from '@kubewire/kube-model/infer'
+import { readControllers } from '@kubewire/nginx-gen/internal'
 import { isAnalysedKind } from '../../input/api-versions.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import { settingRefsOf } from '../../input/settings-references.ts'
@@ -77,7 +78,9 @@ const authSecretsOf = (workload: KubeObject): readonly string[] =>
 function usedObjectsOf(workload: KubeObject, containers: Containers, kind: 'ConfigMap' | 'Secret'): readonly string[] {
   const field = kind === 'Secret' ? 'secret' : 'configMap'
   // The chart of ingress-ts mounts the controller's ConfigMap only to wait for it. The simulation compares its keys.
-  const mounted = valuesAt(containers, 'volumeMounts.name').filter((name) => name !== 'ingress-ts-config-map')
+  const mounted = valuesAt(containers, 'volumeMounts.name').filter(
+    (name) => name !== 'ingress-ts-config-map' || readControllers(workload).length === 0,
+  )
   const volumes = valuesAt(podTemplateOf(workload), 'spec.volumes').filter((volume) =>
     mounted.includes(valuesAt(volume, 'name')[0]),
   )

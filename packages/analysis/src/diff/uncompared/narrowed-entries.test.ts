@@ -35,6 +35,13 @@ const withSecret = (container, pod) => (value) => [
   secret('settings', { a: value }),
 ]
 const mount = { volumeMounts: [{ name: 'v', mountPath: '/v' }] }
+const withChartVolume = (args) => (value) => [
+  deployment('ingress', {
+    container: { args, volumeMounts: [{ name: 'ingress-ts-config-map', mountPath: '/v' }] },
+    pod: { volumes: [{ name: 'ingress-ts-config-map', configMap: { name: 'settings' } }] },
+  }),
+  configMap('settings', { 'proxy-body-size': value }),
+]
 const withPages =
   (image, key = '503.html') =>
   (value) => [
@@ -129,6 +136,7 @@ it.each([
     ab,
     'kube-system/kube-proxy',
   ],
+  ['the ConfigMap of a controller that is not simulated', withChartVolume([]), ['1m', '8m'], 'ConfigMap settings'],
   ["a proxy's ConfigMap", withPages('traefik:v3'), ab, 'ConfigMap ingress-pages'],
   [
     'an nginx.conf that an error-page image mounts',
@@ -224,6 +232,11 @@ it.each([
     'the certificate of oauth2-proxy',
     (value) => ({ ...secret('oauth2-proxy-tls', { 'tls.crt': value }), type: 'kubernetes.io/tls' }),
     ab,
+  ],
+  [
+    'the ConfigMap that ingress-ts mounts',
+    withChartVolume(['/nginx-ingress-controller', '--configmap=default/settings']),
+    ['1m', '8m'],
   ],
   ['the pages of nginx-errors', withPages('registry.k8s.io/ingress-nginx/nginx-errors:v1'), ab],
   ['the pages of custom-error-pages', withPages('registry.k8s.io/ingress-nginx/custom-error-pages:v1'), ab],
