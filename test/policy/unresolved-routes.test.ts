@@ -9,6 +9,18 @@ const api = app('shop/api')
 const open = ingress('shop/api', 'shop.test')
 const allowList = { 'whitelist-source-range': '10.0.0.0/8' }
 const closed = ingress('shop/api', 'shop.test', allowList)
+const gatewayApi = (kind, spec) => object('gateway.networking.k8s.io/v1', kind, 'shop/edge', { spec })
+const gateway = (hostname) =>
+  gatewayApi('Gateway', {
+    gatewayClassName: 'kubewire',
+    listeners: [{ name: 'http', port: 80, protocol: 'HTTP', hostname }],
+  })
+const route = (host, value) =>
+  gatewayApi('HTTPRoute', {
+    parentRefs: [{ name: 'edge' }],
+    hostnames: [host],
+    rules: [{ matches: [{ path: { value } }], backendRefs: [{ name: 'api', port: 80 }] }],
+  })
 
 describe('beside an object that is skipped for an unresolved variable', () => {
   const variable = '${PORT}'
@@ -134,6 +146,41 @@ describe('beside an object that is skipped for an unresolved variable', () => {
     expect(await answersBeside(admin('${HOST}'), { cluster, ...denial })).toEqual([answer])
   })
 
+  it.each([
+    ['shop.test', undefined],
+    ['other.test', true],
+  ])('a denial beside a route for %s whose Gateway is skipped', async (host, answer) => {
+    const objects = [gateway('*.${DOMAIN}'), route(host, '/')]
+    const requests = [{ host: 'shop.test', expect: { status: 403 } }]
+    expect(await answersBeside(objects, { complete: true, ...denial })).toEqual([answer])
+    expect(await answersBeside(objects, { complete: true, requests })).toEqual([answer])
+  })
+
+  it("is undecided although a route's Gateway seems to be missing", async () => {
+    const objects = [gateway('*.${DOMAIN}'), route('shop.test', '/')]
+    expect(await answersBeside(objects, { complete: true, ...denial }, [])).toEqual([undefined])
+  })
+
+  it('a private load balancer denies beside a UDPRoute', async () => {
+    const udp = { ...adminRoute(undefined), apiVersion: 'gateway.networking.k8s.io/v1alpha2', kind: 'UDPRoute' }
+    expect(await answersBeside(udp, { complete: true, ...denial }, onAlb('a', 'shop.test', 'internal'))).toEqual([true])
+  })
+
+  it.each([
+    ['/admin/$(PAGE)', undefined],
+    ['/hooks/$(TOKEN)', true],
+  ])("NGINX Gateway Fabric's login beside a route for %s", async (path, answer) => {
+    const extensionRef = { group: 'gateway.nginx.org', kind: 'AuthenticationFilter', name: 'auth' }
+    const [edge, login, other] = [gateway(), route('shop.test', '/'), route('shop.test', path)]
+    edge.spec.gatewayClassName = 'nginx'
+    login.spec.rules[0].filters = [{ type: 'ExtensionRef', extensionRef }]
+    other.metadata.name = 'other'
+    const spec = { type: 'Basic', basic: { realm: 'shop', secretRef: { name: 'users' } } }
+    const filter = object('gateway.nginx.org/v1alpha1', 'AuthenticationFilter', 'shop/auth', { spec })
+    const requireLogin = [{ to: 'http://shop.test/admin' }]
+    expect(await answersBeside(other, { requireLogin }, [edge, login, filter])).toEqual([answer])
+  })
+
   it('NXDOMAIN is undecided only for the skipped Service', async () => {
     const queries = ['db', 'other'].map((name) => ({
       q: `${name}.shop.svc.cluster.local`,
@@ -231,8 +278,50 @@ describe.each([
     expect(await answersBeside('other.${DOMAIN}')).toEqual(passes)
   })
 
+  const fromConnection = async (objects, settings) => (await answersFor(objects, settings))[0]
+  const ofClass = (ingressClassName, one) => ({ ...one, spec: { ...one.spec, ingressClassName } })
+
+  it.each([
+    ['*.${DOMAIN}', undefined],
+    ['*.${APP}.example', true],
+  ])("for Traefik's missing rule beside an Ingress for %s", async (host, answer) => {
+    const objects = [ingress('shop/api', 'shop.test', {}, { path: '/other' }), admin(host)]
+    expect(await fromConnection(objects.map((one) => ofClass('traefik', one)))).toBe(answer)
+  })
+
+  it('is undecided beside a wildcard if the exact host is only that of a canary', async () => {
+    const canary = ingress('shop/canary', 'shop.test', { canary: 'true' }, { to: 'api' })
+    const answers = await answersFor([ingress('shop/api', '*.test', allowList), canary, admin('*.${DOMAIN}')])
+    expect(answers).toEqual(undecided)
+  })
+
+  it('is undecided if the controller rejects an open Ingress for the placeholder of another rule', async () => {
+    const rules = [open, admin('other.${DOMAIN}')].flatMap(({ spec }) => spec.rules)
+    expect(await fromConnection([{ ...open, spec: { ...open.spec, rules } }])).toBeUndefined()
+  })
+
+  it.each([
+    ['/${PAGE}', undefined],
+    ['/$(PAGE)', undefined],
+    ['/hooks/$(TOKEN)', true],
+  ])('beside an HTTPRoute for the path %s', async (path, answer) => {
+    expect(await fromConnection([gateway(), route('shop.test', path)])).toBe(answer)
+  })
+
+  it('is undecided beside a HostRegexp with a variable', async () => {
+    const spec = { routes: [{ match: 'HostRegexp(`^.+[.]${DOMAIN}$`)' }] }
+    expect(
+      await fromConnection([closed, object('traefik.io/v1alpha1', 'IngressRoute', 'shop/all', { spec })]),
+    ).toBeUndefined()
+  })
+
+  it('passes beside a Route whose host is a mapping', async () => {
+    const spec = { host: { toString: 1 } }
+    expect(await answersFor([closed, object('route.openshift.io/v1', 'Route', 'shop/a', { spec })])).toEqual(passes)
+  })
+
   it('passes beside a VirtualService that applies only inside the mesh', async () => {
-    const route = object('networking.istio.io/v1', 'VirtualService', 'shop/db', { spec: { hosts: ['${NAME}'] } })
-    expect(await answersFor([closed, route])).toEqual(passes)
+    const mesh = object('networking.istio.io/v1', 'VirtualService', 'shop/db', { spec: { hosts: ['${NAME}'] } })
+    expect(await answersFor([closed, mesh])).toEqual(passes)
   })
 })

@@ -1,9 +1,10 @@
 // Doubts a denial if a routing object may serve the request once its placeholders have values.
 
-import { printRef } from '@kubewire/kube-model'
+import { type KubeObject, printRef, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity, once } from '@kubewire/kube-model/internal'
 import type { Decision } from '@kubewire/nginx-gen/internal'
 import { printObjectRef } from '../input/environments.ts'
+import { gatewayRoutesOf } from '../input/gateway-input.ts'
 import type { Input, InternalInput } from '../input/input.ts'
 import { variablesIn } from '../input/repository-files.ts'
 import { listRulePatterns, listVendorHosts, type RulePattern } from '../input/rule-patterns.ts'
@@ -20,7 +21,7 @@ const placeholder = /\{[{%].{0,253}[%}]\}|\$\{[^}]{0,253}\}+|\$\([A-Z]\w+\)|\$[A
 interface UnresolvedRule extends Omit<RulePattern, 'paths'> {
   readonly name: string
   readonly doubt: Doubt
-  /** Set if the host is known, and only this path has a placeholder. */
+  /** Absent if the host has a placeholder or the object is skipped. Any path may then be served. */
   readonly path?: string
   /** Whether its object is skipped as a template, which need not be deployed. */
   readonly isTemplate?: boolean
@@ -38,49 +39,64 @@ const templateDoubt = (name: string): Doubt => ({
   fix: 'render it, or leave it out',
 })
 
-/** The rules of skipped objects, and those that are read with a placeholder, as in a named file. */
-const unresolvedRulesOf = memoizeByIdentity(({ skipped = [], objects }: InternalInput): readonly UnresolvedRule[] => [
-  ...skipped.flatMap(({ name, hasVariables, rulePatterns = [] }) =>
-    rulePatterns.map((rule) => ({
-      ...rule,
-      name,
-      doubt: hasVariables ? variableDoubt({ name }) : templateDoubt(name),
-      isTemplate: !hasVariables,
-    })),
-  ),
-  ...objects.flatMap((object) =>
-    listRulePatterns(object).flatMap(({ paths, ...rule }) => {
-      const hasHost = !placeholder.test(rule.host)
-      return (hasHost ? paths.filter((one) => placeholder.test(one)) : [rule.host]).map((text) => {
-        const name = printObjectRef(object)
-        return { ...rule, name, doubt: doubtAbout(name, text), ...(hasHost && { path: text }) }
-      })
-    }),
-  ),
-])
+/** A placeholder in one rule may get the whole object rejected, so its other rules count too. */
+function rulesOfReadObject(object: KubeObject): readonly UnresolvedRule[] {
+  const patterns = listRulePatterns(object)
+  const text = patterns.flatMap(({ host, paths }) => [host, ...paths]).find((one) => placeholder.test(one))
+  if (text === undefined) return []
+  const name = printObjectRef(object)
+  const doubt = doubtAbout(name, text)
+  return patterns.flatMap(({ paths, ...rule }) =>
+    placeholder.test(rule.host) ? { ...rule, name, doubt } : paths.map((path) => ({ ...rule, name, doubt, path })),
+  )
+}
+
+const unresolvedRulesOf = memoizeByIdentity(
+  ({ skipped = [], objects, snapshot }: InternalInput): readonly UnresolvedRule[] => {
+    const routesOf = once(() =>
+      Map.groupBy(
+        gatewayRoutesOf(snapshot).flatMap((route) =>
+          (route.spec?.parentRefs ?? []).map(
+            ({ kind = 'Gateway', name, namespace = refOf(route).namespace ?? '' }) => ({
+              route,
+              parent: printRef({ kind, name, namespace }),
+            }),
+          ),
+        ),
+        ({ parent }) => parent,
+      ),
+    )
+    const ofSkipped = skipped.flatMap(({ name, hasVariables, rulePatterns }) => {
+      if (rulePatterns === undefined) return []
+      // The routes of a skipped Gateway are read, but not served.
+      const ofRoutes = (routesOf().get(name) ?? []).flatMap(({ route }) => listRulePatterns(route))
+      const doubt = hasVariables ? variableDoubt({ name }) : templateDoubt(name)
+      return [...rulePatterns, ...ofRoutes].map((rule) => ({ ...rule, name, doubt, isTemplate: !hasVariables }))
+    })
+    return [...ofSkipped, ...objects.flatMap(rulesOfReadObject)]
+  },
+)
 
 export interface DeniedRequest {
   readonly host: string
   /** Absent if the denial does not depend on the path. */
   readonly path?: string | undefined
+  /** What the simulated nginx does with a request for an Ingress. */
   readonly decision?: Decision | undefined
 }
 
-/**
- * Returns a doubt for each Ingress or Gateway API route that may serve the request.
- *
- * @param prefersExactHost - whether an Ingress for the exact host takes all paths from one with a wildcard, as in nginx
- */
+/** Returns a doubt for each Ingress, Gateway or route that may serve the request. */
 export function unresolvedRouteDoubts(
   { input, isComplete }: KnownObjects,
   { host, path, decision }: DeniedRequest,
-  prefersExactHost = true,
 ): readonly Doubt[] {
-  const hasExactHost = once(() =>
-    [...input.snapshot.ingresses].some(({ spec }) => spec?.rules?.some((rule) => rule.host === host)),
-  )
-  // An alias has the paths of its server.
   const server = decision?.server?.host
+  // An alias has the paths of its server.
+  const isOfAlias = server !== undefined && server !== host && /^[a-z\d]/.test(server)
+  const mayTakeHost = ({ host: pattern, isFallback }: UnresolvedRule): boolean =>
+    isFallback
+      ? server !== host && mayStandFor(pattern, host)
+      : mayStandFor(pattern, host) || (isOfAlias && mayStandFor(pattern, server))
   const isProtected =
     decision?.kind === 'needs-credentials' || (decision?.kind === 'denied' && decision.by === 'address')
   const protecting = isProtected ? decision.location?.route.ingress : undefined
@@ -88,9 +104,6 @@ export function unresolvedRouteDoubts(
   const mayTakePath = ({ name, path: pattern }: UnresolvedRule): boolean =>
     pattern === undefined ||
     (path !== undefined && mayMatchPath(pattern, path) && !(protecting && name === printRef(protecting)))
-  const mayTakeHost = (rule: UnresolvedRule): boolean =>
-    (mayStandFor(rule.host, host) && !(prefersExactHost && rule.isFallback && hasExactHost())) ||
-    (server !== undefined && !rule.isFallback && /^[a-z\d]/.test(server) && mayStandFor(rule.host, server))
   const rules = unresolvedRulesOf(input).filter(
     (rule) => !(isComplete && rule.isTemplate) && mayTakeHost(rule) && mayTakePath(rule),
   )
@@ -111,7 +124,7 @@ export function findUnresolvedVendorRoute({ objects }: Input, host: string): Dou
 
 const anyText = new RegExp(String.raw`\*|${placeholder.source}`)
 
-/** A wildcard or placeholder stands for any text, and an alias that is a regex for any host. */
+/** A wildcard or placeholder stands for any text, and a regex, which starts with `~`, for any host. */
 function mayStandFor(pattern: string, host: string): boolean {
   if (pattern.startsWith('~')) return true
   const [start = '', ...rest] = pattern.split(anyText).map((part) => part.toLowerCase())

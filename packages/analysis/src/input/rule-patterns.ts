@@ -11,37 +11,41 @@ export interface RulePattern {
   readonly paths: readonly string[]
 }
 
-const textsAt = (root: unknown, path: string): readonly string[] => valuesAt(root, path).map(String)
+/** A value that is not a string may be an unquoted `{{ }}`, and so stands for any text. */
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : '*')
+const textsAt = (root: unknown, path: string): readonly string[] => valuesAt(root, path).map(textOf)
+const orDefault = <T>(values: readonly T[], fallback: T): readonly T[] => (values.length > 0 ? values : [fallback])
+
+/** A rule without paths, or an entry without a path, takes all requests. */
+const pathsOf = (rule: unknown, entries: string, field: string): readonly string[] =>
+  orDefault(valuesAt(rule, entries), {}).map((entry) => textsAt(entry, field)[0] || '/')
 
 /** Lists the rules and aliases of an Ingress, or the host names of a Gateway API route. */
 export function listRulePatterns(object: KubeObject): readonly RulePattern[] {
-  if (object.kind?.endsWith('Route')) {
-    const hosts = textsAt(object, 'spec.hostnames')
-    return (hosts.length > 0 ? hosts : ['*']).map((host) => ({ host, isFallback: false, paths: [] }))
+  if (/^(?:HTTP|GRPC|TLS|TCP)Route$/.test(object.kind ?? '')) {
+    const paths = valuesAt(object, 'spec.rules').flatMap((rule) => pathsOf(rule, 'matches', 'path.value'))
+    return orDefault(textsAt(object, 'spec.hostnames'), '*').map((host) => ({ host, isFallback: false, paths }))
   }
   if (object.kind !== 'Ingress') return []
-  const rules = valuesAt(object, 'spec.rules')
-  const aliases = String(object.metadata?.annotations?.['nginx.ingress.kubernetes.io/server-alias'] ?? '')
-  return [
-    ...(rules.length > 0 ? rules : ['*']).map((rule) => {
-      const host = typeof rule === 'string' ? rule : textsAt(rule, 'host')[0] || '*'
-      return { host, isFallback: host.startsWith('*'), paths: textsAt(rule, 'http.paths.path') }
-    }),
-    ...aliases.split(',').flatMap((one) => (one.trim() ? { host: one.trim(), isFallback: true, paths: [] } : [])),
-  ]
+  const rules = orDefault(valuesAt(object, 'spec.rules'), '*').map((rule) => {
+    const host = typeof rule === 'string' ? rule : textsAt(rule, 'host')[0] || '*'
+    return { host, isFallback: host.startsWith('*'), paths: pathsOf(rule, 'http.paths', 'path') }
+  })
+  const aliases = textOf(object.metadata?.annotations?.['nginx.ingress.kubernetes.io/server-alias'] ?? '').split(',')
+  return [...rules, ...aliases.flatMap((one) => (one.trim() ? { host: one.trim(), isFallback: true, paths: [] } : []))]
 }
 
 /** Where the kinds of `vendorRouteKinds` have their hosts, other than Traefik's. */
 const vendorHostPaths = ['host', 'hosts', 'hostname', 'virtualhost.fqdn', 'virtualHost.domains', 'http.match.hosts']
 
-/** Lists the hosts that a route of another product publishes. */
+/** Lists the hosts that a route of another product publishes. A regex starts with `~`, as in an alias. */
 export function listVendorHosts(object: KubeObject): readonly string[] {
   // Without a gateway, an Istio VirtualService applies only inside the mesh.
   const isOfIstio = object.apiVersion?.startsWith('networking.istio.io/')
   if (isOfIstio && textsAt(object, 'spec.gateways').every((name) => name === 'mesh')) return []
   const ofTraefik = textsAt(object, 'spec.routes.match').flatMap((match) =>
-    [...match.matchAll(/\bHost(?:SNI)?\(((?:\s*[`"][^`"]*[`"]\s*,?)+)/gi)].flatMap(([, list = '']) =>
-      list.split(/[`"]/).filter((_, index) => index % 2 === 1),
+    [...match.matchAll(/\bHost(?:SNI)?(Regexp)?\(((?:\s*[`"][^`"]*[`"]\s*,?)+)/gi)].flatMap(([, isRegex, list = '']) =>
+      list.split(/[`"]/).flatMap((text, index) => (index % 2 === 0 ? [] : `${isRegex ? '~' : ''}${text}`)),
     ),
   )
   return [...ofTraefik, ...vendorHostPaths.flatMap((path) => textsAt(object, `spec.${path}`))]
