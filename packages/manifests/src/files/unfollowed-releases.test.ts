@@ -129,9 +129,8 @@ it.each([
 
 it.each([
   ['controller: {}', JSON.stringify(local), 'unknown'],
-  [JSON.stringify(local), 'controller: {}', 'unknown'],
-  [JSON.stringify(local), JSON.stringify(local), 'fails'],
-])('reads the values file %s together with its namesake %s', async (own, other, wanted) => {
+  [JSON.stringify(local), 'controller: {}', 'fails'],
+])('reads the values file %s, and not its namesake in a subdirectory', async (own, other, wanted) => {
   const files = { 'a.yaml': withValuesFile, 'old/values.yaml': other, 'values.yaml': own, 'site.yaml': site }
   const input = withTempRepository(files, (root) =>
     loadFiles({ filename: Object.keys(files).map((name) => `${root}/${name}`), recursive: false }),

@@ -33,9 +33,7 @@ export function withControllerValues(
     // A release has one entry for each of its definitions. An Application's definition may have several sources.
     const isLast = lastEntries.get(entry.name) === entry
     const own = unfollowed.get(entry.name)?.splice(0, isLast ? releases.length : 1) ?? []
-    const controllers = own.flatMap((release) =>
-      valuesOf(release, files).flatMap((texts) => readControllerValues(release, texts) ?? []),
-    )
+    const controllers = own.flatMap((release) => readControllerValues(release, valuesOf(release, files)) ?? [])
     return controllers.length === 0 ? [entry] : controllers.map((controller) => ({ ...entry, controller }))
   })
   const kustomization = files.find(
@@ -65,19 +63,17 @@ function releasesIn(files: readonly ManifestFile[], namespace: string | undefine
   return releases
 }
 
-/**
- * Values files are relative to a repository, which is not read. So they are known only if they are among `files`.
- * If several paths end alike, each gives one definition of the values.
- */
-function valuesOf({ helm }: Release, files: readonly ManifestFile[]): readonly (readonly string[] | undefined)[] {
-  const candidates = (helm?.valuesFiles ?? []).map((path) =>
-    files.filter(({ name }) => resolve(name).endsWith(join('/', path))).map(({ text }) => text),
-  )
-  if (!helm || candidates.some(({ length }) => length === 0)) return [undefined]
-  return Array.from({ length: Math.max(1, ...candidates.map(({ length }) => length)) }, (_, index) => [
-    ...candidates.flatMap((texts) => texts[index] ?? texts.slice(-1)),
-    ...helm.values,
-  ])
+/** Values files are relative to a repository, which is not read. So they are known only if they are among `files`. */
+function valuesOf({ helm }: Release, files: readonly ManifestFile[]): readonly string[] | undefined {
+  const texts = helm?.valuesFiles.flatMap((path) => findFromRoot(files, join('/', path))?.text ?? [])
+  return helm && texts?.length === helm.valuesFiles.length ? [...texts, ...helm.values] : undefined
+}
+
+/** Prefers `values.yaml` to `old/values.yaml`, whose directory lies inside the root that the first implies. */
+function findFromRoot(files: readonly ManifestFile[], path: string): ManifestFile | undefined {
+  const found = files.filter(({ name }) => resolve(name).endsWith(path))
+  const roots = found.map(({ name }) => resolve(name).slice(0, -path.length))
+  return found[roots.findIndex((root) => !roots.some((other) => root.startsWith(`${other}/`)))]
 }
 
 /** Reports whether a release may edit the Flux or Argo CD object `target`, which is given as `Kind namespace/name`. */
