@@ -181,6 +181,31 @@ describe('beside an object that is skipped for an unresolved variable', () => {
     expect(await answersBeside(other, { requireLogin }, [edge, login, filter])).toEqual([answer])
   })
 
+  it.each([
+    ['internal', true],
+    ['${SCHEME}', undefined],
+  ])('a private load balancer beside one for any host whose scheme is %s', async (scheme, answer) => {
+    const [internal, other] = [onAlb('a', 'shop.test', 'internal'), onAlb('b', '${HOST}', scheme)]
+    expect(await answersBeside(other, { complete: true, ...denial }, internal)).toEqual([answer])
+  })
+
+  it.each([
+    ['nginx-lan', true],
+    ['nginx', undefined],
+    [undefined, undefined],
+  ])('a private class beside an Ingress for any host in the class %s', async (ingressClassName, answer) => {
+    const own = ingress('shop/api', 'shop.test', {}, { ingressClassName: 'nginx-lan' })
+    const other = ingress('shop/b', '${HOST}', {}, { ingressClassName, to: 'api' })
+    expect(await answersBeside(other, { complete: true, private: ['nginx-lan'], ...denial }, own)).toEqual([answer])
+  })
+
+  it('a denial by a wildcard is undecided beside a redirect from the host', async () => {
+    const tls = [{ hosts: ['www.shop.test', 'shop.test'] }]
+    const other = withVariable(ingress('shop/b', 'www.shop.test', { 'from-to-www-redirect': 'true' }, { tls }))
+    const requests = [{ host: 'shop.test', expect: { status: 403 } }]
+    expect(await answersBeside(other, { requests }, ingress('shop/api', '*.test', allowList))).toEqual([undefined])
+  })
+
   it('NXDOMAIN is undecided only for the skipped Service', async () => {
     const queries = ['db', 'other'].map((name) => ({
       q: `${name}.shop.svc.cluster.local`,
@@ -232,6 +257,10 @@ describe.each([
     ['shop.test', '/ad$PAGE', undecided],
     ['shop.test', '/admin/${PAGE}', undecided],
     ['shop.test', '/hooks/${TOKEN}', passes],
+    ['shop.test', '/hooks/${TOKEN}(/|$)(.*)', passes],
+    ['shop.test', '/hooks/${TOKEN}|/admin', undecided],
+    ['shop.test', '/.well-known/${TOKEN}', passes],
+    ['shop.test', '/a.min${PAGE}', undecided],
     ['other.test', '/${PAGE}', passes],
   ])('beside an Ingress for %s%s', async (host, path, answers) => {
     expect(await answersFor([closed, admin(host, path)])).toEqual(answers)
@@ -246,7 +275,7 @@ describe.each([
   it.each([
     ['*.test', 'a.example, shop.${DOMAIN}', undecided],
     ['*.test', 'other.${DOMAIN}', passes],
-    ['shop.test', 'shop.${DOMAIN}', passes],
+    ['shop.test', 'shop.${DOMAIN}', undecided],
   ])('for %s beside the alias %s', async (host, alias, answers) => {
     const other = admin('blog.example', '/admin', { 'server-alias': alias })
     expect(await answersFor([ingress('shop/api', host, allowList), other])).toEqual(answers)

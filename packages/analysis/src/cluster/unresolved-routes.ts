@@ -1,13 +1,13 @@
 // Doubts a denial if a routing object may serve the request once its placeholders have values.
 
-import { type KubeObject, printRef, refOf } from '@kubewire/kube-model'
+import { type Ingress, type KubeObject, printRef, refOf } from '@kubewire/kube-model'
 import { memoizeByIdentity, once } from '@kubewire/kube-model/internal'
 import type { Decision } from '@kubewire/nginx-gen/internal'
 import { printObjectRef } from '../input/environments.ts'
 import { gatewayRoutesOf } from '../input/gateway-input.ts'
 import type { Input, InternalInput } from '../input/input.ts'
 import { variablesIn } from '../input/repository-files.ts'
-import { listRulePatterns, listVendorHosts, type RulePattern } from '../input/rule-patterns.ts'
+import { listRulePatterns, listVendorHosts, placementOf, type RulePattern } from '../input/rule-patterns.ts'
 import { vendorRoutesIn } from '../input/vendor-objects.ts'
 import { type Doubt, type KnownObjects, variableDoubt } from './doubt.ts'
 import { invalidField, missingObject } from './doubt-reason.ts'
@@ -21,6 +21,7 @@ const placeholder = /\{[{%].{0,253}[%}]\}|\$\{[^}]{0,253}\}+|\$\([A-Z]\w+\)|\$[A
 interface UnresolvedRule extends Omit<RulePattern, 'paths'> {
   readonly name: string
   readonly doubt: Doubt
+  readonly placement: Ingress | undefined
   /** Absent if the host has a placeholder or the object is skipped. Any path may then be served. */
   readonly path?: string
   /** Whether its object is skipped as a template, which need not be deployed. */
@@ -45,9 +46,9 @@ function rulesOfReadObject(object: KubeObject): readonly UnresolvedRule[] {
   const text = patterns.flatMap(({ host, paths }) => [host, ...paths]).find((one) => placeholder.test(one))
   if (text === undefined) return []
   const name = printObjectRef(object)
-  const doubt = doubtAbout(name, text)
+  const shared = { name, doubt: doubtAbout(name, text), placement: placementOf(object) }
   return patterns.flatMap(({ paths, ...rule }) =>
-    placeholder.test(rule.host) ? { ...rule, name, doubt } : paths.map((path) => ({ ...rule, name, doubt, path })),
+    placeholder.test(rule.host) ? { ...rule, ...shared } : paths.map((path) => ({ ...rule, ...shared, path })),
   )
 }
 
@@ -66,12 +67,20 @@ const unresolvedRulesOf = memoizeByIdentity(
         ({ parent }) => parent,
       ),
     )
-    const ofSkipped = skipped.flatMap(({ name, hasVariables, rulePatterns }) => {
+    const ofSkipped = skipped.flatMap(({ name, hasVariables, rulePatterns, placement, hosts = [] }) => {
       if (rulePatterns === undefined) return []
       // The routes of a skipped Gateway are read, but not served.
       const ofRoutes = (routesOf().get(name) ?? []).flatMap(({ route }) => listRulePatterns(route))
       const doubt = hasVariables ? variableDoubt({ name }) : templateDoubt(name)
-      return [...rulePatterns, ...ofRoutes].map((rule) => ({ ...rule, name, doubt, isTemplate: !hasVariables }))
+      // A name under `tls` may be that of a `www` redirect.
+      const named = rulePatterns.length > 0 ? hosts.map((host) => ({ host, isFallback: false })) : []
+      return [...rulePatterns, ...named, ...ofRoutes].map((rule) => ({
+        ...rule,
+        name,
+        doubt,
+        placement,
+        isTemplate: !hasVariables,
+      }))
     })
     return [...ofSkipped, ...objects.flatMap(rulesOfReadObject)]
   },
@@ -83,12 +92,14 @@ export interface DeniedRequest {
   readonly path?: string | undefined
   /** What the simulated nginx does with a request for an Ingress. */
   readonly decision?: Decision | undefined
+  /** Reports whether the denial holds for another Ingress too, given its class and annotations. */
+  readonly alsoCovers?: ((placement: Ingress) => boolean) | undefined
 }
 
 /** Returns a doubt for each Ingress, Gateway or route that may serve the request. */
 export function unresolvedRouteDoubts(
   { input, isComplete }: KnownObjects,
-  { host, path, decision }: DeniedRequest,
+  { host, path, decision, alsoCovers }: DeniedRequest,
 ): readonly Doubt[] {
   const server = decision?.server?.host
   // An alias has the paths of its server.
@@ -105,7 +116,11 @@ export function unresolvedRouteDoubts(
     pattern === undefined ||
     (path !== undefined && mayMatchPath(pattern, path) && !(protecting && name === printRef(protecting)))
   const rules = unresolvedRulesOf(input).filter(
-    (rule) => !(isComplete && rule.isTemplate) && mayTakeHost(rule) && mayTakePath(rule),
+    (rule) =>
+      !(isComplete && rule.isTemplate) &&
+      mayTakeHost(rule) &&
+      mayTakePath(rule) &&
+      !(rule.placement && alsoCovers?.(rule.placement)),
   )
   return [...new Map(rules.map(({ name, doubt }) => [name, doubt])).values()]
 }
@@ -138,9 +153,11 @@ function mayStandFor(pattern: string, host: string): boolean {
   return host.startsWith(start) && host.slice(position).endsWith(rest.at(-1) ?? '')
 }
 
-/** Compares the text before the first placeholder, unless that may be a regex or the path is not normalized. */
+/** Compares the text before the first placeholder. The pattern may be a regex, in which `.` is any character. */
 function mayMatchPath(pattern: string, path: string): boolean {
   const [start = ''] = pattern.split(placeholder)
-  if (!/^[\w/-]*$/.test(start) || pattern.includes('|') || /%|\/[/.]/.test(path)) return true
-  return path.toLowerCase().startsWith(start.toLowerCase().replace(/\/$/, ''))
+  const hasAlternative = pattern.replaceAll(/\([^()\\[]*\)/g, '').includes('|')
+  if (!/^[\w./-]*$/.test(start) || hasAlternative || /%|\/\/|\/\.\.?(?:\/|$)/.test(path)) return true
+  const requested = path.toLowerCase()
+  return [...start.toLowerCase().replace(/\/$/, '')].every((one, index) => one === '.' || one === requested[index])
 }

@@ -1,12 +1,12 @@
 // Reads the hosts and paths of routing objects as they are written, placeholders included. The objects may be invalid.
 
-import type { KubeObject } from '@kubewire/kube-model'
+import type { Ingress, KubeObject } from '@kubewire/kube-model'
 import { valuesAt } from './values-at.ts'
 
 export interface RulePattern {
   /** Such as `shop.${DOMAIN}`. A missing host is `*`. */
   readonly host: string
-  /** Whether nginx prefers an Ingress for the exact host, as it does to a wildcard or an alias. */
+  /** Whether nginx prefers an Ingress for the exact host, as it does to a wildcard. */
   readonly isFallback: boolean
   readonly paths: readonly string[]
 }
@@ -32,7 +32,17 @@ export function listRulePatterns(object: KubeObject): readonly RulePattern[] {
     return { host, isFallback: host.startsWith('*'), paths: pathsOf(rule, 'http.paths', 'path') }
   })
   const aliases = textOf(object.metadata?.annotations?.['nginx.ingress.kubernetes.io/server-alias'] ?? '').split(',')
-  return [...rules, ...aliases.flatMap((one) => (one.trim() ? { host: one.trim(), isFallback: true, paths: [] } : []))]
+  return [...rules, ...aliases.flatMap((one) => (one.trim() ? { host: one.trim(), isFallback: false, paths: [] } : []))]
+}
+
+/** Returns the parts of an Ingress that choose its controller and load balancer, if they are well-formed. */
+export function placementOf(object: KubeObject): Ingress | undefined {
+  const [ingressClassName] = valuesAt(object, 'spec.ingressClassName')
+  const { name = '', namespace = 'default', annotations = {} } = object.metadata ?? {}
+  const texts = [name, namespace, ingressClassName ?? '', ...Object.values(annotations ?? {})]
+  if (object.kind !== 'Ingress' || texts.some((one) => typeof one !== 'string')) return undefined
+  const spec = typeof ingressClassName === 'string' ? { ingressClassName } : {}
+  return { kind: 'Ingress', metadata: { name, namespace, annotations: { ...annotations } }, spec }
 }
 
 /** Where the kinds of `vendorRouteKinds` have their hosts, other than Traefik's. */
