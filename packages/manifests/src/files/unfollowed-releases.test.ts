@@ -1,5 +1,5 @@
 import { explain } from '@kubewire/analysis'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { argoApplication, fluxKustomization, helmRelease, object } from '../fixtures/objects.ts'
 import { withTempRepository } from '../fixtures/repository.ts'
 import { isInstalled } from '../workspace.ts'
@@ -127,13 +127,23 @@ it.each([
   expect((await explain(input, { from: '203.0.113.9', to: 'https://web.example.org/' })).verdict).toBe(wanted)
 })
 
-it.each([
-  ['controller: {}', JSON.stringify(local), 'unknown'],
-  [JSON.stringify(local), 'controller: {}', 'fails'],
-])('reads the values file %s, and not its namesake in a subdirectory', async (own, other, wanted) => {
-  const files = { 'a.yaml': withValuesFile, 'old/values.yaml': other, 'values.yaml': own, 'site.yaml': site }
-  const input = withTempRepository(files, (root) =>
-    loadFiles({ filename: Object.keys(files).map((name) => `${root}/${name}`), recursive: false }),
-  )
-  expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe(wanted)
+describe.each([
+  ['a subdirectory', '.', 'old'],
+  ['a sibling directory', 'prod', 'dev'],
+])('beside its namesake in %s', (_, ownDirectory, otherDirectory) => {
+  it.each([
+    ['controller: {}', JSON.stringify(local), 'unknown'],
+    [JSON.stringify(local), 'controller: {}', 'fails'],
+  ])('reads the values file %s', async (own, other, wanted) => {
+    const files = {
+      [`${otherDirectory}/values.yaml`]: other,
+      [`${ownDirectory}/values.yaml`]: own,
+      [`${ownDirectory}/a.yaml`]: withValuesFile,
+      'site.yaml': site,
+    }
+    const input = withTempRepository(files, (root) =>
+      loadFiles({ filename: Object.keys(files).map((name) => `${root}/${name}`), recursive: false }),
+    )
+    expect((await explain(input, { from: '203.0.113.9', to: 'http://web.example.org/' })).verdict).toBe(wanted)
+  })
 })

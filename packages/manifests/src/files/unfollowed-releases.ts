@@ -64,16 +64,21 @@ function releasesIn(files: readonly ManifestFile[], namespace: string | undefine
 }
 
 /** Values files are relative to a repository, which is not read. So they are known only if they are among `files`. */
-function valuesOf({ helm }: Release, files: readonly ManifestFile[]): readonly string[] | undefined {
-  const texts = helm?.valuesFiles.flatMap((path) => findFromRoot(files, join('/', path))?.text ?? [])
+function valuesOf({ helm, position }: Release, files: readonly ManifestFile[]): readonly string[] | undefined {
+  const texts = helm?.valuesFiles.flatMap(
+    (path) => findFromRoot(files, join('/', path), resolve(position?.file ?? ''))?.text ?? [],
+  )
   return helm && texts?.length === helm.valuesFiles.length ? [...texts, ...helm.values] : undefined
 }
 
-/** Prefers `values.yaml` to `old/values.yaml`, whose directory lies inside the root that the first implies. */
-function findFromRoot(files: readonly ManifestFile[], path: string): ManifestFile | undefined {
-  const found = files.filter(({ name }) => resolve(name).endsWith(path))
-  const roots = found.map(({ name }) => resolve(name).slice(0, -path.length))
-  return found[roots.findIndex((root) => !roots.some((other) => root.startsWith(`${other}/`)))]
+/** Each file that ends with `path` implies a repository root. Prefers one that contains `manifest`, then the outermost. */
+function findFromRoot(files: readonly ManifestFile[], path: string, manifest: string): ManifestFile | undefined {
+  const rootOf = ({ name }: ManifestFile): string => resolve(name).slice(0, -path.length).concat('/')
+  const all = files.filter(({ name }) => resolve(name).endsWith(path))
+  const own = all.filter((one) => manifest.startsWith(rootOf(one)))
+  const found = own.length > 0 ? own : all
+  const roots = found.map(rootOf)
+  return found[roots.findIndex((root) => !roots.some((other) => other !== root && root.startsWith(other)))]
 }
 
 /** Reports whether a release may edit the Flux or Argo CD object `target`, which is given as `Kind namespace/name`. */
