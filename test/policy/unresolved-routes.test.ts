@@ -199,6 +199,41 @@ describe('beside an object that is skipped for an unresolved variable', () => {
     expect(await answersBeside(other, { complete: true, private: ['nginx-lan'], ...denial }, own)).toEqual([answer])
   })
 
+  it.each([
+    [
+      'a variable for its scheme',
+      { metadata: { annotations: { 'alb.ingress.kubernetes.io/scheme': '${SCHEME}' } } },
+      undefined,
+    ],
+    ['a variable for its annotations', { metadata: { annotations: '${ANNOTATIONS}' } }, undefined],
+    ['an address', { status: { loadBalancer: { ingress: [{ ip: '198.51.100.4' }] } } }, undefined],
+    ['a variable for its issuer', { metadata: { annotations: { 'cert-manager.io/issuer': '${ISSUER}' } } }, true],
+  ])('a class that is listed as private, beside an Ingress with %s', async (_, { metadata, ...fields }, answer) => {
+    const [own, other] = [
+      ['shop/api', 'shop.test'],
+      ['shop/b', '${HOST}'],
+    ].map(([key, host]) => ingress(key, host, {}, { ingressClassName: 'alb-lan', to: 'api' }))
+    const edited = { ...other, ...fields, metadata: { ...other.metadata, ...metadata } }
+    expect(await answersBeside(edited, { complete: true, private: ['alb-lan'], ...denial }, own)).toEqual([answer])
+  })
+
+  it.each([
+    ['shop', true],
+    ['public', undefined],
+  ])('a private release that watches shop, beside an Ingress of its class in %s', async (namespace, answer) => {
+    const release = (name, isInternal) => {
+      const annotations = { 'service.beta.kubernetes.io/azure-load-balancer-internal': String(isInternal) }
+      return object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', `${name}/ingress-nginx`, {
+        spec: {
+          chart: { spec: { chart: 'ingress-nginx', sourceRef: { kind: 'HelmRepository', name: 'far' } } },
+          values: { controller: { scope: { enabled: true }, service: { annotations } } },
+        },
+      })
+    }
+    const others = [release('shop', true), release('public', false), ingress(`${namespace}/b`, '${HOST}')]
+    expect(await answersBeside(others, denial, open)).toEqual([answer])
+  })
+
   it('a denial by a wildcard is undecided beside a redirect from the host', async () => {
     const tls = [{ hosts: ['www.shop.test', 'shop.test'] }]
     const other = withVariable(ingress('shop/b', 'www.shop.test', { 'from-to-www-redirect': 'true' }, { tls }))

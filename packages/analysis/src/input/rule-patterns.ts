@@ -1,15 +1,9 @@
 // Reads the hosts and paths of routing objects as they are written, placeholders included. The objects may be invalid.
 
 import type { Ingress, KubeObject } from '@kubewire/kube-model'
+import type { RulePattern } from './input.ts'
+import { placeholderPattern } from './repository-files.ts'
 import { valuesAt } from './values-at.ts'
-
-export interface RulePattern {
-  /** Such as `shop.${DOMAIN}`. A missing host is `*`. */
-  readonly host: string
-  /** Whether nginx prefers an Ingress for the exact host, as it does to a wildcard. */
-  readonly isFallback: boolean
-  readonly paths: readonly string[]
-}
 
 /** A value that is not a string may be an unquoted `{{ }}`, and so stands for any text. */
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '*')
@@ -35,14 +29,21 @@ export function listRulePatterns(object: KubeObject): readonly RulePattern[] {
   return [...rules, ...aliases.flatMap((one) => (one.trim() ? { host: one.trim(), isFallback: false, paths: [] } : []))]
 }
 
-/** Returns the parts of an Ingress that choose its controller and load balancer, if they are well-formed. */
+/** These annotations do not choose a load balancer, whatever their value. */
+const unrelatedAnnotation = /^(?:nginx\.ingress\.kubernetes|cert-manager)\.io\/|\/certificate-arn$/
+
+/** Returns the parts of an Ingress that choose its controller and load balancer, if they are all known. */
 export function placementOf(object: KubeObject): Ingress | undefined {
+  if (object.kind !== 'Ingress' || valuesAt(object, 'status.loadBalancer.ingress').length > 0) return undefined
   const [ingressClassName] = valuesAt(object, 'spec.ingressClassName')
-  const { name = '', namespace = 'default', annotations = {} } = object.metadata ?? {}
-  const texts = [name, namespace, ingressClassName ?? '', ...Object.values(annotations ?? {})]
-  if (object.kind !== 'Ingress' || texts.some((one) => typeof one !== 'string')) return undefined
+  const { name = '', namespace = 'default' } = object.metadata ?? {}
+  const all = object.metadata?.annotations ?? {}
+  const entries = Object.entries(all).filter(([key]) => !unrelatedAnnotation.test(key))
+  const texts = [name, namespace, ingressClassName ?? '', ...entries.flat()]
+  if (typeof all !== 'object' || !texts.every((one) => typeof one === 'string' && !placeholderPattern.test(one)))
+    return undefined
   const spec = typeof ingressClassName === 'string' ? { ingressClassName } : {}
-  return { kind: 'Ingress', metadata: { name, namespace, annotations: { ...annotations } }, spec }
+  return { kind: 'Ingress', metadata: { name, namespace, annotations: Object.fromEntries(entries) }, spec }
 }
 
 /** Where the kinds of `vendorRouteKinds` have their hosts, other than Traefik's. */
