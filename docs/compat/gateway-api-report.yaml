@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2027-01-09T20:58:52Z"
+date: "2027-01-10T04:58:49Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.7.1
 implementation:
