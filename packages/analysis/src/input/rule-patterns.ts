@@ -5,7 +5,7 @@ import type { RulePattern } from './input.ts'
 import { placeholderPattern } from './repository-files.ts'
 import { valuesAt } from './values-at.ts'
 
-/** A value that is not a string may be an unquoted `{{ }}`, and so stands for any text. */
+/** A value of another type counts as a wildcard. `String` could throw for a mapping. */
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '*')
 const textsAt = (root: unknown, path: string): readonly string[] => valuesAt(root, path).map(textOf)
 const orDefault = <T>(values: readonly T[], fallback: T): readonly T[] => (values.length > 0 ? values : [fallback])
